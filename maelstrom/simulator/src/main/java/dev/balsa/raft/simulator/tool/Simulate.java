@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
+import com.sun.management.OperatingSystemMXBean;
 import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
@@ -49,6 +50,8 @@ public final class Simulate implements Callable<Integer> {
   private static final String EACH_IN_TURN = "all";
 
   private static final long SAVE_EVERY_NANOS = 5_000_000_000L;
+  private static final OperatingSystemMXBean PROCESS =
+      ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
   /** One seed, or many. */
   static final class Which {
@@ -315,8 +318,9 @@ public final class Simulate implements Callable<Integer> {
     return 0;
   }
 
+  /** That of the whole process: what Java compiles and tidies up for the runs is spent as well. */
   private static long cpuNanos() {
-    return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+    return PROCESS.getProcessCpuTime();
   }
 
   // ---------------------------------------------------------------- a shorter schedule
