@@ -8,7 +8,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.examples.kv.auth.Caller;
+import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.examples.kv.proto.AlarmRequest;
+import dev.balsa.examples.kv.proto.CommandOfUser;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
@@ -37,6 +40,8 @@ public final class Command {
   static final byte ALARM = 11;
   static final byte CHECK = 12;
   static final byte HASH = 13;
+  static final byte CHANGE_ACCOUNTS = 14;
+  static final byte OF_USER = 15;
 
   private Command() {}
 
@@ -72,6 +77,24 @@ public final class Command {
   /** Raises an alarm, or takes it back. */
   public static byte[] of(AlarmRequest request) {
     return encode(ALARM, request);
+  }
+
+  /** Changes who may do what. */
+  public static byte[] of(AccountChange change) {
+    return encode(CHANGE_ACCOUNTS, change);
+  }
+
+  /** The same command, to be done only if that user may; just the command if nobody is named. */
+  public static byte[] by(Caller caller, byte[] command) {
+    return caller == null
+        ? command
+        : encode(
+            OF_USER,
+            CommandOfUser.newBuilder()
+                .setUser(caller.name())
+                .setSince(caller.since())
+                .setCommand(UnsafeByteOperations.unsafeWrap(command))
+                .build());
   }
 
   /** Asks every member for the hash of its state at this entry. */
@@ -110,6 +133,8 @@ public final class Command {
       case DELETE_RANGE -> !decode(command, DeleteRangeRequest.parser()).getRangeEnd().isEmpty();
       case TXN -> Transaction.hasRanges(decode(command, TxnRequest.parser()));
       case LEASE_REVOKE, LEASE_EXPIRE -> true;
+      case OF_USER ->
+          mayTakeLong(decode(command, CommandOfUser.parser()).getCommand().toByteArray());
       default -> false;
     };
   }

@@ -8,15 +8,8 @@ import dev.balsa.examples.kv.store.KeyRange;
 public final class Keys {
   private Keys() {}
 
-  /**
-   * The range that {@code key} and {@code rangeEnd} mean: the key alone without an end, everything
-   * from the key on if the end is one zero byte.
-   */
+  /** The range that {@code key} and {@code rangeEnd} mean; see {@link KeyRange#of}. */
   public static KeyRange range(ByteString key, ByteString rangeEnd) {
-    if (rangeEnd.isEmpty()) {
-      return KeyRange.single(key.toByteArray());
-    }
-    boolean open = rangeEnd.size() == 1 && rangeEnd.byteAt(0) == 0;
-    return new KeyRange(key.toByteArray(), open ? null : rangeEnd.toByteArray());
+    return KeyRange.of(key.toByteArray(), rangeEnd.toByteArray());
   }
 }

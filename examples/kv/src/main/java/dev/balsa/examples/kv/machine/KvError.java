@@ -46,8 +46,20 @@ public enum KvError {
   AUTH_NOT_ENABLED(Status.Code.FAILED_PRECONDITION, "authentication is not enabled"),
   NO_ROOT_USER(Status.Code.FAILED_PRECONDITION, "root user does not exist"),
   USER_NOT_FOUND(Status.Code.FAILED_PRECONDITION, "user name not found"),
+  NO_ROOT_ROLE(Status.Code.FAILED_PRECONDITION, "root user does not have root role"),
+  USER_EXISTS(Status.Code.FAILED_PRECONDITION, "user name already exists"),
   ROLE_NOT_FOUND(Status.Code.FAILED_PRECONDITION, "role name not found"),
-  NOT_CAPABLE(Status.Code.FAILED_PRECONDITION, "not capable"),
+  ROLE_EXISTS(Status.Code.FAILED_PRECONDITION, "role name already exists"),
+  ROLE_EMPTY(Status.Code.INVALID_ARGUMENT, "role name is empty"),
+  ROLE_NOT_GRANTED(Status.Code.FAILED_PRECONDITION, "role is not granted to the user"),
+  PERMISSION_NOT_GIVEN(Status.Code.INVALID_ARGUMENT, "permission not given"),
+  PERMISSION_NOT_GRANTED(Status.Code.FAILED_PRECONDITION, "permission is not granted to the role"),
+  INVALID_AUTH_MANAGEMENT(Status.Code.INVALID_ARGUMENT, "invalid auth management"),
+  USER_EMPTY(Status.Code.INVALID_ARGUMENT, "user name is empty"),
+  INVALID_TOKEN(Status.Code.UNAUTHENTICATED, "invalid auth token"),
+  WRONG_PASSWORD(
+      Status.Code.INVALID_ARGUMENT, "authentication failed, invalid user ID or password"),
+  PERMISSION_DENIED(Status.Code.PERMISSION_DENIED, "permission denied"),
 
   // What etcd has no words for.
   TRANSFERRING(Status.Code.UNAVAILABLE, "leadership is being handed over"),

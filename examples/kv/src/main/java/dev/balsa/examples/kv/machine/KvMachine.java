@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.machine;
 
+import dev.balsa.examples.kv.auth.Accounts;
+import dev.balsa.examples.kv.auth.Caller;
+import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmRequest;
 import dev.balsa.examples.kv.proto.ClusterNotes;
+import dev.balsa.examples.kv.proto.CommandOfUser;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
@@ -43,6 +47,7 @@ public final class KvMachine implements StateMachine<Result> {
   private final LeaseCommands leaseCommands;
   private volatile SortedMap<Long, Member> members = Collections.emptySortedMap();
   private volatile Alarms alarms = Alarms.NONE;
+  private volatile Accounts accounts = Accounts.NONE;
 
   /**
    * An empty one.
@@ -72,6 +77,14 @@ public final class KvMachine implements StateMachine<Result> {
   /** What is said to be wrong with members. */
   public Alarms alarms() {
     return alarms;
+  }
+
+  /**
+   * Who may do what. Whoever asks with a state in hand is told of all changes up to that state: so
+   * nobody reads what was written after he lost the right to.
+   */
+  public Accounts accounts() {
+    return accounts;
   }
 
   /** Frees space that compactions have given up; see {@link Store#trim}. */
@@ -113,51 +126,93 @@ public final class KvMachine implements StateMachine<Result> {
 
   private Result apply(byte[] command, long index, Writer writer, boolean isAwaited) {
     try {
-      return switch (command[0]) {
-        case Command.PUT -> put(Command.decode(command, PutRequest.parser()), writer);
-        case Command.DELETE_RANGE ->
-            delete(Command.decode(command, DeleteRangeRequest.parser()), writer);
-        case Command.TXN -> txn(Command.decode(command, TxnRequest.parser()), writer, isAwaited);
-        case Command.COMPACT ->
-            compact(Command.decode(command, CompactionRequest.parser()), writer);
-        case Command.DESCRIBE_MEMBER -> describe(Command.decode(command, Member.parser()), writer);
-        case Command.ALARM -> alarm(Command.decode(command, AlarmRequest.parser()), writer);
-        case Command.CHECK -> {
-          listener.onCheck(
-              index, snapshot(new StoreSnapshot(writer.publish(), writer.leases().all())));
-          yield new Result.Done(writer.revision());
-        }
-        case Command.HASH -> {
-          listener.onHash(Command.decode(command, StateHash.parser()));
-          yield new Result.Done(writer.revision());
-        }
-        case Command.LEASE_GRANT -> {
-          alarms.checkPut();
-          yield leaseCommands.grant(
-              Command.decode(command, LeaseGrantRequest.parser()), index, writer);
-        }
-        case Command.LEASE_REVOKE -> {
-          alarms.checkWrite();
-          yield leaseCommands.revoke(
-              Command.decode(command, LeaseRevokeRequest.parser()).getID(), writer);
-        }
-        case Command.LEASE_RENEW ->
-            leaseCommands.renew(
-                Command.decode(command, LeaseKeepAliveRequest.parser()).getID(), index, writer);
-        case Command.LEASE_EXPIRE -> {
-          alarms.checkWrite();
-          yield leaseCommands.expire(Command.decode(command, LeaseTimes.parser()), writer);
-        }
-        case Command.LEASE_SHORTEN ->
-            leaseCommands.shorten(Command.decode(command, LeaseTimes.parser()), writer);
-        default ->
-            // Going on would leave this member with another state than the others.
-            throw new IllegalArgumentException(
-                "command of unknown type " + command[0] + ": this version is too old to apply it");
-      };
+      if (command[0] != Command.OF_USER) {
+        return apply(command, null, index, writer, isAwaited);
+      }
+      CommandOfUser called = Command.decode(command, CommandOfUser.parser());
+      Caller caller = new Caller(called.getUser(), called.getSince());
+      return apply(called.getCommand().toByteArray(), caller, index, writer, isAwaited);
     } catch (RequestException e) {
       return new Result.Failure(writer.revision(), e.error());
     }
+  }
+
+  /**
+   * Applies a command.
+   *
+   * @param caller who wants it; null if nobody has said so, as for what members do by themselves
+   */
+  private Result apply(byte[] command, Caller caller, long index, Writer writer, boolean isAwaited)
+      throws RequestException {
+    return switch (command[0]) {
+      case Command.PUT -> {
+        PutRequest request = Command.decode(command, PutRequest.parser());
+        access(caller).check(request, writer.leases());
+        yield put(request, writer);
+      }
+      case Command.DELETE_RANGE -> {
+        DeleteRangeRequest request = Command.decode(command, DeleteRangeRequest.parser());
+        access(caller).check(request);
+        yield delete(request, writer);
+      }
+      case Command.TXN -> {
+        TxnRequest request = Command.decode(command, TxnRequest.parser());
+        access(caller).check(request, writer.leases());
+        yield txn(request, writer, isAwaited);
+      }
+      case Command.CHANGE_ACCOUNTS ->
+          change(Command.decode(command, AccountChange.parser()), caller, writer);
+      case Command.COMPACT -> compact(Command.decode(command, CompactionRequest.parser()), writer);
+      case Command.DESCRIBE_MEMBER -> describe(Command.decode(command, Member.parser()), writer);
+      case Command.ALARM -> alarm(Command.decode(command, AlarmRequest.parser()), writer);
+      case Command.CHECK -> {
+        listener.onCheck(
+            index, snapshot(new StoreSnapshot(writer.publish(), writer.leases().all())));
+        yield new Result.Done(writer.revision());
+      }
+      case Command.HASH -> {
+        listener.onHash(Command.decode(command, StateHash.parser()));
+        yield new Result.Done(writer.revision());
+      }
+      case Command.LEASE_GRANT -> {
+        alarms.checkPut();
+        yield leaseCommands.grant(
+            Command.decode(command, LeaseGrantRequest.parser()), index, writer);
+      }
+      case Command.LEASE_REVOKE -> {
+        long id = Command.decode(command, LeaseRevokeRequest.parser()).getID();
+        access(caller).checkLease(id, writer.leases());
+        alarms.checkWrite();
+        yield leaseCommands.revoke(id, writer);
+      }
+      case Command.LEASE_RENEW ->
+          leaseCommands.renew(
+              Command.decode(command, LeaseKeepAliveRequest.parser()).getID(), index, writer);
+      case Command.LEASE_EXPIRE -> {
+        alarms.checkWrite();
+        yield leaseCommands.expire(Command.decode(command, LeaseTimes.parser()), writer);
+      }
+      case Command.LEASE_SHORTEN ->
+          leaseCommands.shorten(Command.decode(command, LeaseTimes.parser()), writer);
+      default ->
+          // Going on would leave this member with another state than the others.
+          throw new IllegalArgumentException(
+              "command of unknown type " + command[0] + ": this version is too old to apply it");
+    };
+  }
+
+  private Access access(Caller caller) throws RequestException {
+    return Access.of(accounts, caller);
+  }
+
+  private Result change(AccountChange change, Caller caller, Writer writer)
+      throws RequestException {
+    // Members make a key by themselves.
+    if (!change.hasTokenKey()) {
+      access(caller).checkFull();
+    }
+    accounts = AccountCommands.apply(change, accounts);
+    return new Result.Done(writer.revision());
   }
 
   private Result put(PutRequest request, Writer writer) throws RequestException {
@@ -232,18 +287,20 @@ public final class KvMachine implements StateMachine<Result> {
   }
 
   private MachineSnapshot snapshot(StoreSnapshot contents) {
-    ClusterNotes notes =
-        ClusterNotes.newBuilder()
-            .addAllMembers(members.values())
-            .addAllAlarms(alarms.all())
-            .build();
-    return new MachineSnapshot(notes, contents);
+    ClusterNotes.Builder notes =
+        ClusterNotes.newBuilder().addAllMembers(members.values()).addAllAlarms(alarms.all());
+    if (accounts != Accounts.NONE) {
+      notes.setAccounts(accounts.notes());
+    }
+    return new MachineSnapshot(notes.build(), contents);
   }
 
   @Override
   public void restore(InputStream in) throws IOException {
     DataInputStream data = new DataInputStream(new BufferedInputStream(in, BUFFER_BYTES));
     ClusterNotes notes = MachineSnapshot.readNotes(data);
+    // Before the keys, or somebody could read what was written after he lost the right to.
+    accounts = Accounts.of(notes.getAccounts());
     store.restore(data);
     SortedMap<Long, Member> restored = new TreeMap<>();
     notes.getMembersList().forEach(member -> restored.put(member.getID(), member));

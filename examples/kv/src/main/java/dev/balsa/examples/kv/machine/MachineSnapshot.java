@@ -17,7 +17,7 @@ import java.util.zip.CheckedOutputStream;
 /**
  * All that a machine holds at one moment. Equal states have equal bytes, on whatever member.
  *
- * @param notes what is said of the members
+ * @param notes what is said of the members, and who may use the store
  * @param contents the store
  */
 public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
@@ -33,11 +33,16 @@ public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
 
   /**
    * The same store for another cluster: without a word of this one's members, and with leases that
-   * begin anew, since their lives are told apart by this one's log.
+   * begin anew, since their lives are told apart by this one's log. Its users are the same, but who
+   * finds the backup must not be able to sign tokens for this cluster.
    */
   public MachineSnapshot forAnotherCluster() {
+    ClusterNotes.Builder kept = ClusterNotes.newBuilder();
+    if (notes.hasAccounts()) {
+      kept.setAccounts(notes.getAccounts().toBuilder().clearTokenKey());
+    }
     return new MachineSnapshot(
-        ClusterNotes.getDefaultInstance(),
+        kept.build(),
         new StoreSnapshot(
             contents.state(), contents.leases().stream().map(Lease::forAnotherLog).toList()));
   }

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.machine;
 import dev.balsa.examples.kv.proto.RequestOp;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.store.KeyRange;
+import dev.balsa.examples.kv.store.KeyRanges;
 import java.util.List;
 
 /**

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.probe;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
@@ -105,6 +106,10 @@ public final class Probe {
             .range(request);
         return null;
       } catch (StatusRuntimeException e) {
+        // Asked for a name only once the read would have worked.
+        if (KvError.USER_EMPTY.status().getDescription().equals(e.getStatus().getDescription())) {
+          return null;
+        }
         if (System.nanoTime() - deadlineNanos >= 0) {
           return number + " " + reason(e);
         }

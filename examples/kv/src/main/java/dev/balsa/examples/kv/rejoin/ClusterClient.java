@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.rejoin;
 
+import dev.balsa.examples.kv.proto.AuthGrpc;
+import dev.balsa.examples.kv.proto.AuthenticateRequest;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.Member;
@@ -12,9 +14,11 @@ import dev.balsa.examples.kv.proto.MemberRemoveRequest;
 import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.proto.StatusResponse;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.MetadataUtils;
 import io.netty.handler.ssl.SslContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,6 +34,9 @@ final class ClusterClient implements AutoCloseable {
   private final SslContext tls;
   private final ManagedChannel channel;
 
+  /** What calls show of who makes them. */
+  private final Metadata credentials = new Metadata();
+
   private ClusterClient(String endpoint, List<String> endpoints, SslContext tls) {
     this.tls = tls;
     this.endpoint = endpoint;
@@ -41,13 +48,18 @@ final class ClusterClient implements AutoCloseable {
    * A client of the first of these that serves linearizable reads, which takes a quorum.
    *
    * @param tls for those that begin with {@code https://}
+   * @param user a name and a password, with a colon between them; null if nobody is asked
    */
-  static ClusterClient connect(List<String> endpoints, SslContext tls) throws RejoinException {
+  static ClusterClient connect(List<String> endpoints, SslContext tls, String user)
+      throws RejoinException {
     List<String> problems = new ArrayList<>();
     for (String endpoint : endpoints) {
       ClusterClient client = new ClusterClient(endpoint, endpoints, tls);
       try {
         client.members();
+        if (user != null) {
+          client.login(user);
+        }
         return client;
       } catch (StatusRuntimeException e) {
         problems.add(endpoint + ": " + reason(e));
@@ -59,6 +71,28 @@ final class ClusterClient implements AutoCloseable {
             + " them first, nothing was changed ("
             + String.join("; ", problems)
             + ")");
+  }
+
+  private void login(String user) throws RejoinException {
+    int colon = user.indexOf(':');
+    AuthenticateRequest request =
+        AuthenticateRequest.newBuilder()
+            .setName(user.substring(0, colon))
+            .setPassword(user.substring(colon + 1))
+            .build();
+    AuthGrpc.AuthBlockingStub stub =
+        AuthGrpc.newBlockingStub(channel).withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
+    try {
+      credentials.put(
+          Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
+          stub.authenticate(request).getToken());
+    } catch (StatusRuntimeException e) {
+      // Where nobody is asked, it does no harm to say it.
+      if (e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION) {
+        throw new RejoinException(
+            "cannot log in as " + request.getName() + ", nothing was changed: " + reason(e));
+      }
+    }
   }
 
   private ManagedChannel channel(String endpoint) {
@@ -91,7 +125,9 @@ final class ClusterClient implements AutoCloseable {
   }
 
   private ClusterGrpc.ClusterBlockingStub stub() {
-    return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
+    return ClusterGrpc.newBlockingStub(channel)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(credentials))
+        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
   }
 
   void remove(long id) {

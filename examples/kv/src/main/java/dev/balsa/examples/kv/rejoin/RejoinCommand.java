@@ -70,6 +70,12 @@ public final class RejoinCommand {
   @Mixin private CallFlags certificates;
 
   @Option(
+      names = "--user",
+      paramLabel = "NAME:PASSWORD",
+      description = "an administrator, if the cluster asks users who they are")
+  private String user;
+
+  @Option(
       names = "--peer-urls",
       paramLabel = "URLS",
       split = ",",
@@ -104,12 +110,15 @@ public final class RejoinCommand {
         return 0;
       }
       tls = command.certificates.context();
+      if (command.user != null && command.user.indexOf(':') < 1) {
+        throw new ParameterException(parser, "--user is of the form NAME:PASSWORD");
+      }
     } catch (ParameterException e) {
       System.err.println("balsa-kv rejoin: " + e.getMessage());
       System.err.println("balsa-kv rejoin --help lists the flags");
       return Ending.MISUSED;
     }
-    try (ClusterClient cluster = ClusterClient.connect(command.endpoints, tls)) {
+    try (ClusterClient cluster = ClusterClient.connect(command.endpoints, tls, command.user)) {
       new Rejoin(command.name, command.directory, command.peerUrls, cluster, System.out::println)
           .run(command.isForced, command.isDryRun);
       return 0;

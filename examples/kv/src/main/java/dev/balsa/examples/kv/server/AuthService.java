@@ -4,7 +4,16 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
 import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Accounts;
+import dev.balsa.examples.kv.auth.Caller;
+import dev.balsa.examples.kv.auth.Passwords;
+import dev.balsa.examples.kv.machine.Access;
+import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
+import dev.balsa.examples.kv.machine.RequestException;
+import dev.balsa.examples.kv.proto.Account;
+import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.examples.kv.proto.AuthDisableRequest;
 import dev.balsa.examples.kv.proto.AuthDisableResponse;
 import dev.balsa.examples.kv.proto.AuthEnableRequest;
@@ -40,119 +49,334 @@ import dev.balsa.examples.kv.proto.AuthUserRevokeRoleRequest;
 import dev.balsa.examples.kv.proto.AuthUserRevokeRoleResponse;
 import dev.balsa.examples.kv.proto.AuthenticateRequest;
 import dev.balsa.examples.kv.proto.AuthenticateResponse;
+import dev.balsa.examples.kv.proto.Permission;
+import dev.balsa.examples.kv.proto.PermissionOfRole;
 import dev.balsa.examples.kv.proto.ResponseHeader;
+import dev.balsa.examples.kv.proto.Role;
+import dev.balsa.examples.kv.proto.RoleOfUser;
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 
 /**
- * A cluster without accounts: nobody is there, and nobody is asked for a password. Clients that
- * have one to give are told so in the words that they go on after. Nobody can be added: that is
- * refused as by an etcd some of whose members are too old for accounts. All else is answered as by
- * an etcd to which nobody was added.
+ * Users, their roles, and tokens for who knows a password.
+ *
+ * <p><b>Threads.</b> Called by event loops. Passwords, which take long to hash, are the business of
+ * a thread of their own: strangers who guess hold up nobody but those who log in.
  */
 final class AuthService extends AuthGrpc.AuthImplBase {
   private final ServiceContext context;
+  private final TokenIssue tokens;
+  private final Logins logins = new Logins();
+  private final Executor passwords;
 
-  AuthService(ServiceContext context) {
+  /**
+   * The service of a member.
+   *
+   * @param passwords does what takes long, one after the other; bounded
+   */
+  AuthService(ServiceContext context, TokenIssue tokens, Executor passwords) {
     this.context = context;
+    this.tokens = tokens;
+    this.passwords = passwords;
   }
 
   private ResponseHeader header() {
     return context.header(context.machine().state().revision());
   }
 
+  /** Runs what hashes a password, in the name of who calls. */
+  private void withPasswords(StreamObserver<?> client, Runnable task) {
+    try {
+      passwords.execute(Context.current().wrap(task));
+    } catch (RejectedExecutionException e) {
+      fail(client, KvError.TOO_MANY_REQUESTS);
+    }
+  }
+
+  // ---------------------------------------------------------------- who calls
+
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
-    fail(client, KvError.AUTH_NOT_ENABLED);
+    context.whenFresh(
+        client,
+        () -> {
+          Accounts accounts = context.machine().accounts();
+          Account user = accounts.user(request.getName());
+          if (!accounts.isEnabled()) {
+            fail(client, KvError.AUTH_NOT_ENABLED);
+          } else if (logins.isKnown(user, request.getPassword())) {
+            welcome(user, client);
+          } else {
+            withPasswords(client, () -> check(user, request.getPassword(), client));
+          }
+        });
+  }
+
+  private void check(Account user, String password, StreamObserver<AuthenticateResponse> client) {
+    if (logins.isRight(user, password)) {
+      welcome(user, client);
+    } else {
+      fail(client, KvError.WRONG_PASSWORD);
+    }
+  }
+
+  private void welcome(Account user, StreamObserver<AuthenticateResponse> client) {
+    tokens.issue(
+        new Caller(user.getName(), user.getSince()),
+        client,
+        token ->
+            answer(
+                client,
+                AuthenticateResponse.newBuilder().setHeader(header()).setToken(token).build()));
   }
 
   @Override
   public void authStatus(AuthStatusRequest request, StreamObserver<AuthStatusResponse> client) {
-    answer(client, AuthStatusResponse.newBuilder().setHeader(header()).build());
+    Accounts accounts = context.machine().accounts();
+    answer(
+        client,
+        AuthStatusResponse.newBuilder()
+            .setHeader(header())
+            .setEnabled(accounts.isEnabled())
+            .setAuthRevision(accounts.revision())
+            .build());
   }
 
-  @Override
-  public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
-    fail(client, KvError.NO_ROOT_USER);
+  // ---------------------------------------------------------------- reading
+
+  /** Answers from accounts that are as new as the call, to who may ask. */
+  private <T> void read(StreamObserver<T> client, Read<T> read) {
+    try {
+      Caller caller = context.callers().current();
+      context.whenFresh(client, () -> answerRead(caller, client, read));
+    } catch (RequestException e) {
+      fail(client, e.error());
+    }
   }
 
-  @Override
-  public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> client) {
-    answer(client, AuthDisableResponse.newBuilder().setHeader(header()).build());
+  private <T> void answerRead(Caller caller, StreamObserver<T> client, Read<T> read) {
+    try {
+      Accounts accounts = context.machine().accounts();
+      answer(client, read.take(accounts, caller, Access.of(accounts, caller)));
+    } catch (RequestException e) {
+      fail(client, e.error());
+    }
+  }
+
+  /** Something to be read from the accounts. */
+  private interface Read<T> {
+    T take(Accounts accounts, Caller caller, Access access) throws RequestException;
   }
 
   @Override
   public void userList(AuthUserListRequest request, StreamObserver<AuthUserListResponse> client) {
-    answer(client, AuthUserListResponse.newBuilder().setHeader(header()).build());
-  }
-
-  @Override
-  public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
-    fail(client, KvError.USER_NOT_FOUND);
+    read(
+        client,
+        (accounts, caller, access) -> {
+          access.checkFull();
+          return AuthUserListResponse.newBuilder()
+              .setHeader(header())
+              .addAllUsers(accounts.users().stream().map(Account::getName).toList())
+              .build();
+        });
   }
 
   @Override
   public void roleList(AuthRoleListRequest request, StreamObserver<AuthRoleListResponse> client) {
-    answer(client, AuthRoleListResponse.newBuilder().setHeader(header()).build());
+    read(
+        client,
+        (accounts, caller, access) -> {
+          access.checkFull();
+          return AuthRoleListResponse.newBuilder()
+              .setHeader(header())
+              .addAllRoles(
+                  accounts.roles().stream().map(role -> role.getName().toStringUtf8()).toList())
+              .build();
+        });
+  }
+
+  /** Everybody may look up himself. */
+  @Override
+  public void userGet(AuthUserGetRequest request, StreamObserver<AuthUserGetResponse> client) {
+    read(
+        client,
+        (accounts, caller, access) -> {
+          if (caller == null || !caller.name().equals(request.getName())) {
+            access.checkFull();
+          }
+          Account user = accounts.user(request.getName());
+          if (user == null) {
+            throw new RequestException(KvError.USER_NOT_FOUND);
+          }
+          return AuthUserGetResponse.newBuilder()
+              .setHeader(header())
+              .addAllRoles(user.getRolesList())
+              .build();
+        });
+  }
+
+  /** Everybody may look up what roles he has. */
+  @Override
+  public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
+    read(
+        client,
+        (accounts, caller, access) -> {
+          if (!access.isFull()
+              && !accounts.user(caller.name()).getRolesList().contains(request.getRole())) {
+            throw new RequestException(KvError.PERMISSION_DENIED);
+          }
+          Role role = accounts.role(request.getRole());
+          if (role == null) {
+            throw new RequestException(KvError.ROLE_NOT_FOUND);
+          }
+          return AuthRoleGetResponse.newBuilder()
+              .setHeader(header())
+              .addAllPerm(role.getKeyPermissionList())
+              .build();
+        });
+  }
+
+  // ---------------------------------------------------------------- changes
+
+  private <T> void change(
+      AccountChange.Builder change, StreamObserver<T> client, Function<ResponseHeader, T> reply) {
+    context.propose(
+        Command.of(change.build()),
+        client,
+        result -> reply.apply(context.header(result.revision())));
   }
 
   @Override
-  public void roleGet(AuthRoleGetRequest request, StreamObserver<AuthRoleGetResponse> client) {
-    fail(client, KvError.ROLE_NOT_FOUND);
+  public void authEnable(AuthEnableRequest request, StreamObserver<AuthEnableResponse> client) {
+    change(
+        AccountChange.newBuilder().setEnabled(true),
+        client,
+        header -> AuthEnableResponse.newBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public void authDisable(AuthDisableRequest request, StreamObserver<AuthDisableResponse> client) {
+    change(
+        AccountChange.newBuilder().setEnabled(false),
+        client,
+        header -> AuthDisableResponse.newBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
+    withPasswords(
+        client,
+        () ->
+            change(
+                AccountChange.newBuilder()
+                    .setAddUser(
+                        Account.newBuilder()
+                            .setName(request.getName())
+                            .setPassword(
+                                request.getOptions().getNoPassword()
+                                    ? ByteString.EMPTY
+                                    : Passwords.hash(request.getPassword()))),
+                client,
+                header -> AuthUserAddResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
   public void userDelete(
       AuthUserDeleteRequest request, StreamObserver<AuthUserDeleteResponse> client) {
-    fail(client, KvError.USER_NOT_FOUND);
+    change(
+        AccountChange.newBuilder().setDeleteUser(request.getName()),
+        client,
+        header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> client) {
-    fail(client, KvError.USER_NOT_FOUND);
+    withPasswords(
+        client,
+        () ->
+            change(
+                AccountChange.newBuilder()
+                    .setSetPassword(
+                        Account.newBuilder()
+                            .setName(request.getName())
+                            .setPassword(Passwords.hash(request.getPassword()))),
+                client,
+                header -> AuthUserChangePasswordResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
   public void userGrantRole(
       AuthUserGrantRoleRequest request, StreamObserver<AuthUserGrantRoleResponse> client) {
-    fail(client, KvError.USER_NOT_FOUND);
+    change(
+        AccountChange.newBuilder()
+            .setGrantRole(
+                RoleOfUser.newBuilder().setUser(request.getUser()).setRole(request.getRole())),
+        client,
+        header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void userRevokeRole(
       AuthUserRevokeRoleRequest request, StreamObserver<AuthUserRevokeRoleResponse> client) {
-    fail(client, KvError.USER_NOT_FOUND);
+    change(
+        AccountChange.newBuilder()
+            .setRevokeRole(
+                RoleOfUser.newBuilder().setUser(request.getName()).setRole(request.getRole())),
+        client,
+        header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build());
+  }
+
+  @Override
+  public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> client) {
+    change(
+        AccountChange.newBuilder().setAddRole(request.getName()),
+        client,
+        header -> AuthRoleAddResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void roleDelete(
       AuthRoleDeleteRequest request, StreamObserver<AuthRoleDeleteResponse> client) {
-    fail(client, KvError.ROLE_NOT_FOUND);
+    change(
+        AccountChange.newBuilder().setDeleteRole(request.getRole()),
+        client,
+        header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void roleGrantPermission(
       AuthRoleGrantPermissionRequest request,
       StreamObserver<AuthRoleGrantPermissionResponse> client) {
-    fail(client, KvError.ROLE_NOT_FOUND);
+    PermissionOfRole.Builder grant = PermissionOfRole.newBuilder().setRole(request.getName());
+    if (request.hasPerm()) {
+      grant.setPermission(request.getPerm());
+    }
+    change(
+        AccountChange.newBuilder().setGrantPermission(grant),
+        client,
+        header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build());
   }
 
   @Override
   public void roleRevokePermission(
       AuthRoleRevokePermissionRequest request,
       StreamObserver<AuthRoleRevokePermissionResponse> client) {
-    fail(client, KvError.ROLE_NOT_FOUND);
-  }
-
-  @Override
-  public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
-    fail(client, KvError.NOT_CAPABLE);
-  }
-
-  @Override
-  public void roleAdd(AuthRoleAddRequest request, StreamObserver<AuthRoleAddResponse> client) {
-    fail(client, KvError.NOT_CAPABLE);
+    change(
+        AccountChange.newBuilder()
+            .setRevokePermission(
+                PermissionOfRole.newBuilder()
+                    .setRole(request.getRole())
+                    .setPermission(
+                        Permission.newBuilder()
+                            .setKey(request.getKey())
+                            .setRangeEnd(request.getRangeEnd()))),
+        client,
+        header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build());
   }
 }

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.Result;
@@ -54,6 +55,7 @@ final class Claim extends WakeUp {
   private final KeyRange queue;
   private final ByteString value;
   private final String expired;
+  private final Caller caller;
   private final Outcome outcome;
   private final WatchStream stream;
 
@@ -102,6 +104,7 @@ final class Claim extends WakeUp {
    * @param lease on which it hangs, 0 for one of its own
    * @param value what is to stand in the queue
    * @param expired what to say when the lease has ended before
+   * @param caller who makes it, null if nobody is asked
    */
   Claim(
       ServiceContext context,
@@ -111,6 +114,7 @@ final class Claim extends WakeUp {
       long lease,
       ByteString value,
       String expired,
+      Caller caller,
       Outcome outcome) {
     this.context = context;
     this.terms = terms;
@@ -119,6 +123,7 @@ final class Claim extends WakeUp {
     this.lease = lease;
     this.value = value;
     this.expired = expired;
+    this.caller = caller;
     this.outcome = outcome;
     this.stream = hub.open(this);
   }
@@ -328,7 +333,7 @@ final class Claim extends WakeUp {
     context
         .requests()
         .propose(
-            command,
+            Command.by(caller, command),
             new Requests.Outcome() {
               @Override
               public void onResult(Result result) {
@@ -396,7 +401,7 @@ final class Claim extends WakeUp {
     context
         .requests()
         .propose(
-            Command.of(delete),
+            Command.by(caller, Command.of(delete)),
             new Requests.Outcome() {
               @Override
               public void onResult(Result result) {

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.KvError;
+import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.proto.WatchResponse;
+import dev.balsa.examples.kv.store.KeyRange;
 import dev.balsa.examples.kv.watch.EventBatch;
+import dev.balsa.examples.kv.watch.WatchCreation;
 import dev.balsa.examples.kv.watch.WatchHub;
 import dev.balsa.examples.kv.watch.WatchSink;
 import dev.balsa.examples.kv.watch.WatchStream;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
 
 /**
  * A client's stream of watches.
@@ -38,6 +45,12 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
    * when the one before it was done, so that a client cannot have many wait here. Guarded by this.
    */
   private boolean isRequestOwed;
+
+  /** Who watches, as he said with the last watch; null if nobody asked. Guarded by this. */
+  private Caller caller;
+
+  /** Why watches are about to end that are not to be heard any more, by id. The hub's thread's. */
+  private final Map<Long, String> reasons = new HashMap<>();
 
   ClientWatch(
       ServiceContext context,
@@ -73,12 +86,57 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   @Override
   public void onNext(WatchRequest request) {
     switch (request.getRequestUnionCase()) {
-      case CREATE_REQUEST -> stream.create(WatchRequests.creation(request.getCreateRequest()));
+      case CREATE_REQUEST -> create(WatchRequests.creation(request.getCreateRequest()));
       case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> stream.requestProgress();
       case REQUESTUNION_NOT_SET -> {}
     }
     stream.run(this::readNext);
+  }
+
+  private void create(WatchCreation creation) {
+    try {
+      Caller now = context.callers().current();
+      context.access(now).checkRead(creation.filter().range());
+      setCaller(now);
+      stream.create(creation);
+    } catch (RequestException e) {
+      String reason = wordsOf(e.error().status());
+      stream.run(() -> refused(context.machine().state().revision(), reason));
+    }
+  }
+
+  private synchronized void setCaller(Caller now) {
+    caller = now;
+  }
+
+  private synchronized Caller caller() {
+    return caller;
+  }
+
+  /** A right that was lost meanwhile ends the watch, at the first event that it would have told. */
+  @Override
+  public boolean mayHear(long id, KeyRange keys) {
+    if (!context.machine().accounts().isEnabled()) {
+      return true;
+    }
+    try {
+      context.access(caller()).checkRead(keys);
+      return true;
+    } catch (RequestException e) {
+      reasons.put(id, wordsOf(e.error().status()));
+      stream.cancel(id);
+      return false;
+    }
+  }
+
+  /** An error as a text in which stock clients look for it. */
+  private static String wordsOf(Status status) {
+    StringBuilder code = new StringBuilder();
+    for (String word : status.getCode().name().split("_")) {
+      code.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
+    }
+    return "rpc error: code = " + code + " desc = " + status.getDescription();
   }
 
   @Override
@@ -166,7 +224,9 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
 
   @Override
   public void canceled(long id, long revision) {
-    send(reply(id, revision).setCanceled(true));
+    WatchResponse.Builder reply = reply(id, revision).setCanceled(true);
+    String reason = reasons.remove(id);
+    send(reason == null ? reply : reply.setCancelReason(reason));
   }
 
   @Override

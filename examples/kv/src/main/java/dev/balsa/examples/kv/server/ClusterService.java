@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
 import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
@@ -21,6 +22,7 @@ import dev.balsa.examples.kv.proto.MemberRemoveResponse;
 import dev.balsa.examples.kv.proto.MemberUpdateRequest;
 import dev.balsa.examples.kv.proto.MemberUpdateResponse;
 import dev.balsa.raft.model.Membership;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -40,11 +42,14 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final ServiceContext context;
   private final MemberChanges changes;
   private final LeaderCalls leader;
+  private final TokenIssue tokens;
 
-  ClusterService(ServiceContext context, MemberChanges changes, LeaderCalls leader) {
+  ClusterService(
+      ServiceContext context, MemberChanges changes, LeaderCalls leader, TokenIssue tokens) {
     this.context = context;
     this.changes = changes;
     this.leader = leader;
+    this.tokens = tokens;
   }
 
   @Override
@@ -189,6 +194,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final Function<List<Member>, A> reply;
     private final BiFunction<A, List<Member>, A> passedReply;
     private final boolean isPassedOn = LeaderCalls.isPassedOn();
+    private final Context call = Context.current();
 
     /**
      * Takes a request.
@@ -236,10 +242,25 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     private void passOn(Member target, Runnable again) {
+      try {
+        Caller caller = context.callers().of(call);
+        if (caller == null) {
+          passOn(target, null, again);
+        } else {
+          // Not what the client has shown: that may be a certificate.
+          tokens.issue(caller, client, token -> passOn(target, token, again));
+        }
+      } catch (RequestException e) {
+        fail(client, e.error());
+      }
+    }
+
+    private void passOn(Member target, String token, Runnable again) {
       leader.call(
           target,
           method,
           request,
+          token,
           new StreamObserver<>() {
             @Override
             public void onNext(A passed) {

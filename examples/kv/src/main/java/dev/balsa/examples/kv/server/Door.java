@@ -3,6 +3,10 @@ package dev.balsa.examples.kv.server;
 
 import com.google.protobuf.MessageLite;
 import dev.balsa.examples.kv.machine.KvError;
+import dev.balsa.examples.kv.machine.RequestException;
+import dev.balsa.examples.kv.proto.ClusterGrpc;
+import dev.balsa.examples.kv.proto.KVGrpc;
+import dev.balsa.examples.kv.proto.LeaseGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import io.grpc.Context;
@@ -40,26 +44,78 @@ final class Door implements ServerInterceptor {
           HealthGrpc.getCheckMethod().getFullMethodName(),
           HealthGrpc.getWatchMethod().getFullMethodName());
 
+  /** What only an administrator may ask for, where users are asked who they are. */
+  private static final Set<String> FOR_ADMINISTRATORS =
+      Set.of(
+          ClusterGrpc.getMemberAddMethod().getFullMethodName(),
+          ClusterGrpc.getMemberRemoveMethod().getFullMethodName(),
+          ClusterGrpc.getMemberUpdateMethod().getFullMethodName(),
+          ClusterGrpc.getMemberPromoteMethod().getFullMethodName(),
+          MaintenanceGrpc.getMoveLeaderMethod().getFullMethodName(),
+          MaintenanceGrpc.getDefragmentMethod().getFullMethodName(),
+          MaintenanceGrpc.getHashMethod().getFullMethodName(),
+          MaintenanceGrpc.getHashKVMethod().getFullMethodName(),
+          MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
+
+  /**
+   * What any user may ask for, but nobody without a name. Services see to what depends on keys, and
+   * so on the request.
+   */
+  private static final Set<String> FOR_USERS =
+      Set.of(
+          KVGrpc.getCompactMethod().getFullMethodName(),
+          LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
+          LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
+          LeaseGrpc.getLeaseLeasesMethod().getFullMethodName());
+
   private final LeaderWatch leaderWatch;
   private final BooleanSupplier isLearner;
+  private final Callers callers;
 
-  Door(LeaderWatch leaderWatch, BooleanSupplier isLearner) {
+  /**
+   * The door of a member.
+   *
+   * @param isLearner whether that has no vote
+   */
+  Door(LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers) {
     this.leaderWatch = leaderWatch;
     this.isLearner = isLearner;
+    this.callers = callers;
   }
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!"true".equals(headers.get(HAS_LEADER))) {
-      return new MessageCheck<>(call, next.startCall(call, headers));
+    Context context = callers.note(Context.current(), call, headers);
+    if ("true".equals(headers.get(HAS_LEADER))) {
+      if (leaderWatch.isLost()) {
+        return refuse(call, KvError.NO_LEADER);
+      }
+      context = context.withValue(LeaderWatch.IS_WANTED, true);
     }
-    if (leaderWatch.isLost()) {
-      call.close(KvError.NO_LEADER.status(), new Metadata());
-      return new ServerCall.Listener<>() {};
+    try {
+      checkCaller(call.getMethodDescriptor().getFullMethodName(), context);
+    } catch (RequestException e) {
+      return refuse(call, e.error());
     }
-    Context wanted = Context.current().withValue(LeaderWatch.IS_WANTED, true);
-    return new MessageCheck<>(call, Contexts.interceptCall(wanted, call, headers, next));
+    return new MessageCheck<>(
+        call,
+        context == Context.current()
+            ? next.startCall(call, headers)
+            : Contexts.interceptCall(context, call, headers, next));
+  }
+
+  private void checkCaller(String method, Context context) throws RequestException {
+    if (FOR_ADMINISTRATORS.contains(method)) {
+      callers.access(context).checkFull();
+    } else if (FOR_USERS.contains(method)) {
+      callers.access(context);
+    }
+  }
+
+  private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, KvError error) {
+    call.close(error.status(), new Metadata());
+    return new ServerCall.Listener<>() {};
   }
 
   private boolean isRefused(ServerCall<?, ?> call, Object message) {

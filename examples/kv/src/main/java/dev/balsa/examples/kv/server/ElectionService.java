@@ -2,12 +2,11 @@
 package dev.balsa.examples.kv.server;
 
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
-import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KeyValues;
-import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestChecks;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
@@ -26,6 +25,7 @@ import dev.balsa.examples.kv.store.KeyRange;
 import dev.balsa.examples.kv.store.KeyVersion;
 import dev.balsa.examples.kv.store.State;
 import dev.balsa.examples.kv.watch.WatchHub;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -58,6 +58,13 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     if (isRefused(Txns.createOrRead(key, request.getValue(), request.getLease()), client)) {
       return;
     }
+    Caller caller;
+    try {
+      caller = context.callers().current();
+    } catch (RequestException e) {
+      client.onError(Claim.statusOf(e.error()).asException());
+      return;
+    }
     Claim claim =
         new Claim(
             context,
@@ -67,6 +74,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
             request.getLease(),
             request.getValue(),
             "election: session is expired",
+            caller,
             new Claim.Outcome() {
               @Override
               public void onHeld(Claim held, long revision) {
@@ -122,46 +130,48 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     if (isRefused(replace, client)) {
       return;
     }
-    context
-        .requests()
-        .propose(
-            Command.of(replace),
-            new Requests.Outcome() {
-              @Override
-              public void onResult(Result result) {
-                if (result instanceof Result.Failure failure) {
-                  fail(client, failure.error());
-                } else if (((Result.Txn) result).succeeded()) {
-                  answer(
-                      client,
-                      ProclaimResponse.newBuilder()
-                          .setHeader(context.header(result.revision()))
-                          .build());
-                } else {
-                  client.onError(NOT_LEADER.asException());
-                }
-              }
-
-              @Override
-              public void onError(KvError error) {
-                fail(client, error);
-              }
-            });
+    context.proposeThen(
+        Command.of(replace),
+        client,
+        result -> {
+          if (((Result.Txn) result).succeeded()) {
+            answer(
+                client,
+                ProclaimResponse.newBuilder().setHeader(context.header(result.revision())).build());
+          } else {
+            client.onError(NOT_LEADER.asException());
+          }
+        });
   }
 
   @Override
   public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
     KeyRange queue = Queues.range(request.getName());
+    Context call = Context.current();
     context.whenFresh(
         client,
         () -> {
           State state = context.machine().state();
+          if (!mayRead(queue, call, client)) {
+            return;
+          }
           if (state.count(queue, state.revision()) > KvService.MAX_QUICK_KEYS) {
             context.inBackground(client, () -> answerLeader(queue, state, client));
           } else {
             answerLeader(queue, state, client);
           }
         });
+  }
+
+  /** Whether the caller may see who stands there; tells him if not. */
+  private boolean mayRead(KeyRange queue, Context call, StreamObserver<?> client) {
+    try {
+      context.access(context.callers().of(call)).checkRead(queue);
+      return true;
+    } catch (RequestException e) {
+      client.onError(Claim.statusOf(e.error()).asException());
+      return false;
+    }
   }
 
   private void answerLeader(KeyRange queue, State state, StreamObserver<LeaderResponse> client) {
@@ -180,12 +190,12 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
+    KeyRange queue = Queues.range(request.getName());
+    if (!mayRead(queue, Context.current(), client)) {
+      return;
+    }
     new Observation(
-            context,
-            hub,
-            leaderWatch,
-            Queues.range(request.getName()),
-            (ServerCallStreamObserver<LeaderResponse>) client)
+            context, hub, leaderWatch, queue, (ServerCallStreamObserver<LeaderResponse>) client)
         .start();
   }
 

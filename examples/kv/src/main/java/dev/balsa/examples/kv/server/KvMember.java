@@ -21,6 +21,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -42,6 +43,9 @@ public final class KvMember implements AutoCloseable {
 
   private static final int MAX_BACKGROUND_TASKS = 1_024;
 
+  /** How many passwords may wait to be checked: more would take longer than clients wait. */
+  private static final int MAX_PASSWORDS = 64;
+
   /** How many election timeouts a change of the members waits for a leader. */
   private static final int CHANGE_ELECTIONS = 4;
 
@@ -49,6 +53,7 @@ public final class KvMember implements AutoCloseable {
   private final MemberLoops loops;
   private final ScheduledThreadPoolExecutor timerThread;
   private final ThreadPoolExecutor background;
+  private final ThreadPoolExecutor passwords;
   private final RaftNode<Result> node;
   private final Standing standing;
   private final MachineParts parts;
@@ -60,6 +65,7 @@ public final class KvMember implements AutoCloseable {
       MemberLoops loops,
       ScheduledThreadPoolExecutor timerThread,
       ThreadPoolExecutor background,
+      ThreadPoolExecutor passwords,
       RaftNode<Result> node,
       Standing standing,
       MachineParts parts,
@@ -69,6 +75,7 @@ public final class KvMember implements AutoCloseable {
     this.loops = loops;
     this.timerThread = timerThread;
     this.background = background;
+    this.passwords = passwords;
     this.node = node;
     this.standing = standing;
     this.parts = parts;
@@ -87,15 +94,8 @@ public final class KvMember implements AutoCloseable {
         new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("kv-timer", true));
     timerThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     Timer timer = (millis, task) -> timerThread.schedule(task, millis, TimeUnit.MILLISECONDS);
-    ThreadPoolExecutor background =
-        new ThreadPoolExecutor(
-            1,
-            1,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(MAX_BACKGROUND_TASKS),
-            new DefaultThreadFactory("kv-background", true));
-    background.allowCoreThreadTimeOut(true);
+    ThreadPoolExecutor background = oneThread("kv-background", MAX_BACKGROUND_TASKS);
+    ThreadPoolExecutor passwords = oneThread("kv-passwords", MAX_PASSWORDS);
     MachineParts parts =
         new MachineParts(timer, System::nanoTime, config.election(), config.watchProgress());
     KvMachine machine = parts.machine;
@@ -122,6 +122,7 @@ public final class KvMember implements AutoCloseable {
             machine,
             replica,
             new Requests(replica, timer, System::nanoTime, config.requestTimeout()),
+            new Callers(machine::accounts, System::currentTimeMillis, config.tokenLife()),
             new Quota(machine, config.quotaBytes()),
             parts.cleaner,
             background);
@@ -141,12 +142,21 @@ public final class KvMember implements AutoCloseable {
               config.listenMetricsUrls(),
               tls.port(),
               () -> new HttpRequests(context, metrics::text));
-      ClientPort clientPort = serve(config, tls, loops, context, parts, metrics, timer);
+      ClientPort clientPort = serve(config, tls, loops, context, passwords, parts, metrics, timer);
       keepHouse(config, context, parts, timer);
       new Introduction(config, context, timer).start();
       standing.start(replica);
       return new KvMember(
-          config, loops, timerThread, background, node, standing, parts, metricsPort, clientPort);
+          config,
+          loops,
+          timerThread,
+          background,
+          passwords,
+          node,
+          standing,
+          parts,
+          metricsPort,
+          clientPort);
     } catch (StartException e) {
       if (metricsPort != null) {
         metricsPort.close();
@@ -156,8 +166,23 @@ public final class KvMember implements AutoCloseable {
       loops.close();
       timerThread.shutdownNow();
       background.shutdownNow();
+      passwords.shutdownNow();
       throw e;
     }
+  }
+
+  /** Does one task after the other, and refuses more than so many that wait. */
+  private static ThreadPoolExecutor oneThread(String name, int maxWaiting) {
+    ThreadPoolExecutor thread =
+        new ThreadPoolExecutor(
+            1,
+            1,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(maxWaiting),
+            new DefaultThreadFactory(name, true));
+    thread.allowCoreThreadTimeOut(true);
+    return thread;
   }
 
   private static MemberTls openTls(MemberConfig config) throws StartException {
@@ -247,6 +272,7 @@ public final class KvMember implements AutoCloseable {
       MemberTls tls,
       MemberLoops loops,
       ServiceContext context,
+      Executor passwords,
       MachineParts parts,
       MemberMetrics metrics,
       Timer timer)
@@ -259,6 +285,7 @@ public final class KvMember implements AutoCloseable {
             context, timer, System::nanoTime, config.election().multipliedBy(CHANGE_ELECTIONS));
     changes.start();
     LeaseTerms terms = new LeaseTerms(config.election(), new SecureRandom()::nextLong);
+    TokenIssue tokens = new TokenIssue(context);
     List<BindableService> services =
         List.of(
             new KvService(context),
@@ -266,14 +293,16 @@ public final class KvMember implements AutoCloseable {
             new LeaseService(context, terms, parts.leaseClock, parts.renewals, leaderWatch),
             new LockService(context, parts.watches.hub(), terms),
             new ElectionService(context, parts.watches.hub(), terms, leaderWatch),
-            new ClusterService(context, changes, new LeaderCalls(tls, config.requestTimeout())),
+            new ClusterService(
+                context, changes, new LeaderCalls(tls, config.requestTimeout()), tokens),
             new MaintenanceService(context),
-            new AuthService(context),
+            new AuthService(context, tokens, passwords),
             new HealthStatusManager().getHealthService());
     Door door =
         new Door(
             leaderWatch,
-            () -> context.replica().status().membership().learners().contains(context.memberId()));
+            () -> context.replica().status().membership().learners().contains(context.memberId()),
+            context.callers());
     boolean isSecure = Url.parse(config.listenClientUrls().get(0)).isSecure();
     ProtocolSwitch protocols =
         new ProtocolSwitch(
@@ -312,5 +341,6 @@ public final class KvMember implements AutoCloseable {
     loops.close();
     timerThread.shutdownNow();
     background.shutdownNow();
+    passwords.shutdownNow();
   }
 }

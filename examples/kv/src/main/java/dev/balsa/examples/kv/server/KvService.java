@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
 import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RangeQuery;
@@ -50,24 +51,30 @@ final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void range(RangeRequest request, StreamObserver<RangeResponse> client) {
+    Caller caller;
     try {
       RequestChecks.check(request);
+      caller = context.callers().current();
     } catch (RequestException e) {
       fail(client, e.error());
       return;
     }
     if (request.getSerializable()) {
-      answerRange(request, client);
+      answerRange(caller, request, client);
     } else {
-      context.whenFresh(client, () -> answerRange(request, client));
+      context.whenFresh(client, () -> answerRange(caller, request, client));
     }
   }
 
-  private void answerRange(RangeRequest request, StreamObserver<RangeResponse> client) {
+  private void answerRange(
+      Caller caller, RangeRequest request, StreamObserver<RangeResponse> client) {
     State state = context.machine().state();
     answerRead(
         RangeQuery.cost(request, state),
-        () -> RangeQuery.run(request, state),
+        () -> {
+          context.access(caller).check(request);
+          return RangeQuery.run(request, state);
+        },
         result -> Replies.range(result, context.header(result.revision())),
         client);
   }
@@ -154,46 +161,40 @@ final class KvService extends KVGrpc.KVImplBase {
     }
   }
 
-  private void read(TxnRequest request, StreamObserver<TxnResponse> client) {
+  private void read(TxnRequest request, StreamObserver<TxnResponse> client)
+      throws RequestException {
+    Caller caller = context.callers().current();
     if (Transaction.isSerializable(request)) {
-      answerTxn(request, client);
+      answerTxn(caller, request, client);
     } else {
-      context.whenFresh(client, () -> answerTxn(request, client));
+      context.whenFresh(client, () -> answerTxn(caller, request, client));
     }
   }
 
-  private void answerTxn(TxnRequest request, StreamObserver<TxnResponse> client) {
+  private void answerTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> client) {
     State state = context.machine().state();
     answerRead(
         Transaction.cost(request, state),
-        () -> Transaction.read(request, state),
+        () -> {
+          context.access(caller).check(request, null);
+          return Transaction.read(request, state);
+        },
         result -> Replies.txn(result, context.header(result.revision())),
         client);
   }
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> client) {
-    context
-        .requests()
-        .propose(
-            Command.of(request),
-            new Requests.Outcome() {
-              @Override
-              public void onResult(Result result) {
-                if (result instanceof Result.Failure failure) {
-                  fail(client, failure.error());
-                } else if (request.getPhysical()) {
-                  context.cleaner().whenClean(() -> answerCompact(result, client));
-                } else {
-                  answerCompact(result, client);
-                }
-              }
-
-              @Override
-              public void onError(KvError error) {
-                fail(client, error);
-              }
-            });
+    context.proposeThen(
+        Command.of(request),
+        client,
+        result -> {
+          if (request.getPhysical()) {
+            context.cleaner().whenClean(() -> answerCompact(result, client));
+          } else {
+            answerCompact(result, client);
+          }
+        });
   }
 
   private void answerCompact(Result result, StreamObserver<CompactionResponse> client) {

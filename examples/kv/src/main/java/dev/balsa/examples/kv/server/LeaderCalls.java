@@ -73,11 +73,22 @@ final class LeaderCalls {
         || KvError.NOT_LEADER.status().getDescription().equals(status.getDescription());
   }
 
-  /** Calls the leader, at the first of its client URLs. */
+  /**
+   * Calls the leader, at the first of its client URLs.
+   *
+   * @param token of the user for whom it is; null if nobody is asked
+   */
   <Q, A> void call(
-      Member leader, MethodDescriptor<Q, A> method, Q request, StreamObserver<A> answer) {
+      Member leader,
+      MethodDescriptor<Q, A> method,
+      Q request,
+      String token,
+      StreamObserver<A> answer) {
     Metadata mark = new Metadata();
     mark.put(PASSED_ON, "1");
+    if (token != null) {
+      mark.put(Callers.TOKEN, token);
+    }
     Url url = Url.parse(leader.getClientURLs(0));
     NettyChannelBuilder way =
         NettyChannelBuilder.forTarget(url.hostAndPort())

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
 import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.lease.LeaseClock;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KeyValues;
@@ -98,8 +99,28 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
     if (leaderWatch.isLost()) {
       fail(client, KvError.NO_LEADER);
-    } else {
-      context.whenFresh(client, () -> answer(client, timeToLive(request)));
+      return;
+    }
+    try {
+      Caller caller = context.callers().current();
+      context.whenFresh(client, () -> answerTimeToLive(caller, request, client));
+    } catch (RequestException e) {
+      fail(client, e.error());
+    }
+  }
+
+  private void answerTimeToLive(
+      Caller caller,
+      LeaseTimeToLiveRequest request,
+      StreamObserver<LeaseTimeToLiveResponse> client) {
+    try {
+      LeaseTimeToLiveResponse reply = timeToLive(request);
+      if (reply.getKeysCount() > 0) {
+        context.access(caller).checkRead(reply.getKeysList());
+      }
+      answer(client, reply);
+    } catch (RequestException e) {
+      fail(client, e.error());
     }
   }
 

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static dev.balsa.examples.kv.server.ServiceContext.answer;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
@@ -35,8 +36,10 @@ final class LockService extends LockGrpc.LockImplBase {
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> client) {
+    Caller caller;
     try {
       context.quota().check();
+      caller = context.callers().current();
     } catch (RequestException e) {
       client.onError(Claim.statusOf(e.error()).asException());
       return;
@@ -50,6 +53,7 @@ final class LockService extends LockGrpc.LockImplBase {
             request.getLease(),
             ByteString.EMPTY,
             "mutex: session is expired",
+            caller,
             new Claim.Outcome() {
               @Override
               public void onHeld(Claim held, long revision) {

@@ -7,6 +7,7 @@ import static dev.balsa.examples.kv.server.ServiceContext.fail;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.MachineSnapshot;
+import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmRequest;
@@ -95,22 +96,30 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   /**
    * Alarms that somebody has raised last until they are taken back. That of a full store comes and
-   * goes by itself, and cannot be cleared by saying so.
+   * goes by itself, and cannot be cleared by saying so. They keep everybody from writing: so only
+   * an administrator raises one.
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
     switch (request.getAction()) {
       case GET -> context.whenFresh(client, () -> answer(client, alarms(request.getAlarm())));
-      case ACTIVATE, DEACTIVATE ->
-          context.propose(
-              Command.of(request),
-              client,
-              result ->
-                  AlarmResponse.newBuilder()
-                      .addAllAlarms(((Result.Alarmed) result).alarms())
-                      .build());
+      case ACTIVATE, DEACTIVATE -> changeAlarm(request, client);
       case UNRECOGNIZED -> answer(client, AlarmResponse.getDefaultInstance());
     }
+  }
+
+  private void changeAlarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
+    try {
+      context.access(context.callers().current()).checkFull();
+    } catch (RequestException e) {
+      fail(client, e.error());
+      return;
+    }
+    context.propose(
+        Command.of(request),
+        client,
+        result ->
+            AlarmResponse.newBuilder().addAllAlarms(((Result.Alarmed) result).alarms()).build());
   }
 
   private AlarmResponse alarms(AlarmType type) {

@@ -26,6 +26,8 @@ import java.util.List;
  * @param watchProgress how long a watch that wants to be told of progress hears nothing
  * @param autoCompaction how much of the past is kept
  * @param corruptionCheck how often members compare their states, at most
+ * @param tokenLife how long the token is good that a user gets for a password; zero for as long as
+ *     that is his password
  */
 public record MemberConfig(
     InitialCluster cluster,
@@ -43,7 +45,8 @@ public record MemberConfig(
     long quotaBytes,
     Duration watchProgress,
     AutoCompaction autoCompaction,
-    Duration corruptionCheck) {
+    Duration corruptionCheck,
+    Duration tokenLife) {
   /** Its name. */
   String name() {
     return cluster.self();

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
@@ -12,6 +14,7 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import java.util.List;
 import java.util.function.Supplier;
@@ -101,7 +104,7 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
       int signature = in.getUnsignedMedium(in.readerIndex());
       if (signature == HTTP_2) {
         context.pipeline().addAfter(context.name(), null, plaintext.newHandler(grpc));
-        context.fireUserEventTriggered(negotiation);
+        context.fireUserEventTriggered(withSession(context));
         // What was read so far goes on to the next handler.
         context.pipeline().remove(this);
       } else if (isHttpMethod(signature)) {
@@ -131,6 +134,20 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
       } else {
         super.exceptionCaught(context, cause);
       }
+    }
+
+    /** The client's certificate may say which user it is. */
+    private Object withSession(ChannelHandlerContext context) {
+      SslHandler secured = context.pipeline().get(SslHandler.class);
+      if (secured == null) {
+        return negotiation;
+      }
+      ProtocolNegotiationEvent event = (ProtocolNegotiationEvent) negotiation;
+      return InternalProtocolNegotiationEvent.withAttributes(
+          event,
+          InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+              .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession())
+              .build());
     }
 
     private boolean isHttpMethod(int signature) {

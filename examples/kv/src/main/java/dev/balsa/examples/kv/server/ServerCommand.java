@@ -176,6 +176,15 @@ public final class ServerCommand implements Callable<MemberConfig> {
   private String corruptionCheck;
 
   @Option(
+      names = "--auth-token-ttl",
+      paramLabel = "SECONDS",
+      defaultValue = "0",
+      description =
+          "how long the token is good that a client gets for a user's password; 0 for as long as the"
+              + " password is (default: ${DEFAULT-VALUE})")
+  private long tokenSeconds;
+
+  @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
       defaultValue = "info",
@@ -255,7 +264,8 @@ public final class ServerCommand implements Callable<MemberConfig> {
         quota(),
         interval("--experimental-watch-progress-notify-interval", watchProgress),
         autoCompaction(),
-        interval("--experimental-corrupt-check-time", corruptionCheck));
+        interval("--experimental-corrupt-check-time", corruptionCheck),
+        Duration.ofSeconds(tokenSeconds));
   }
 
   /**
@@ -334,6 +344,9 @@ public final class ServerCommand implements Callable<MemberConfig> {
     }
     if (quotaBytes < 0) {
       throw wrong("--quota-backend-bytes is 0 or more, not " + quotaBytes);
+    }
+    if (tokenSeconds < 0 || tokenSeconds > MAX_INTERVAL.toSeconds()) {
+      throw wrong("--auth-token-ttl is from 0 to " + MAX_INTERVAL.toSeconds() + " s, a year");
     }
   }
 

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.auth.Caller;
+import dev.balsa.examples.kv.machine.Access;
+import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.KvMachine;
+import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmType;
@@ -13,6 +17,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -23,6 +28,7 @@ import java.util.function.Function;
  * @param machine the state, for reading
  * @param replica the node
  * @param requests the way to the node for requests
+ * @param callers tells who calls
  * @param quota how large the store may grow
  * @param cleaner frees space after compactions
  * @param background runs what would hold up others; bounded, one task at a time
@@ -33,6 +39,7 @@ record ServiceContext(
     KvMachine machine,
     Replica replica,
     Requests requests,
+    Callers callers,
     Quota quota,
     Cleaner cleaner,
     Executor background) {
@@ -63,17 +70,37 @@ record ServiceContext(
     return all;
   }
 
+  /** What this caller may do by now. To be asked when the state is taken that he is to read. */
+  Access access(Caller caller) throws RequestException {
+    return Access.of(machine.accounts(), caller);
+  }
+
   /** Replicates a command and answers with what {@code reply} makes of its result. */
   <T> void propose(byte[] command, StreamObserver<T> client, Function<Result, T> reply) {
+    proposeThen(command, client, result -> answer(client, reply.apply(result)));
+  }
+
+  /**
+   * Replicates a command in the name of who calls, and goes on with its result. To be called in the
+   * service's method.
+   */
+  void proposeThen(byte[] command, StreamObserver<?> client, Consumer<Result> next) {
+    byte[] named;
+    try {
+      named = Command.by(callers.current(), command);
+    } catch (RequestException e) {
+      fail(client, e.error());
+      return;
+    }
     requests.propose(
-        command,
+        named,
         new Requests.Outcome() {
           @Override
           public void onResult(Result result) {
             if (result instanceof Result.Failure failure) {
               fail(client, failure.error());
             } else {
-              answer(client, reply.apply(result));
+              next.accept(result);
             }
           }
 

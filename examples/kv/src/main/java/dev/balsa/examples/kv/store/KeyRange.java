@@ -16,6 +16,18 @@ public record KeyRange(byte[] from, byte[] to) {
     return new KeyRange(key, Arrays.copyOf(key, key.length + 1));
   }
 
+  /**
+   * The range as requests name it: the key alone if the end is empty, everything from the key on if
+   * the end is one zero byte.
+   */
+  public static KeyRange of(byte[] key, byte[] end) {
+    if (end.length == 0) {
+      return single(key);
+    }
+    boolean isOpen = end.length == 1 && end[0] == 0;
+    return new KeyRange(key, isOpen ? null : end);
+  }
+
   public boolean contains(byte[] key) {
     return Arrays.compareUnsigned(from, key) <= 0
         && (to == null || Arrays.compareUnsigned(key, to) < 0);

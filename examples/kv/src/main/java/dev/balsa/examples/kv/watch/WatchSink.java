@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.watch;
 
+import dev.balsa.examples.kv.store.KeyRange;
+
 /**
  * Where the answers of one {@link WatchStream} go. They are to arrive in the order of the calls.
  *
@@ -21,6 +23,14 @@ public interface WatchSink {
 
   /** None was made, for this reason. */
   void refused(long revision, String reason);
+
+  /**
+   * Whether the client may still be told of these keys. Asked before it is; if not, it hears
+   * nothing, and the sink ends the watcher.
+   */
+  default boolean mayHear(long id, KeyRange keys) {
+    return true;
+  }
 
   /**
    * Something happened.

@@ -43,6 +43,8 @@ final class Watcher {
 
   void tell(long revision, EventBatch batch) {
     wasTold = true;
-    stream.sink.events(id, revision, batch, creation.mayFragment());
+    if (stream.sink.mayHear(id, creation.filter().range())) {
+      stream.sink.events(id, revision, batch, creation.mayFragment());
+    }
   }
 }

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.conformance;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import dev.balsa.examples.kv.proto.AuthGrpc;
+import dev.balsa.examples.kv.proto.AuthenticateResponse;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.ElectionGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
@@ -43,6 +44,8 @@ import java.util.stream.Stream;
  * METHOD REQUEST              a call, answered by its first message or its error; the request is in Protobuf's text format
  * @2 METHOD REQUEST           the same to the second member; also @leader and @follower
  * hasleader METHOD REQUEST    the same by a client that would rather be told than wait when there is no leader
+ * login NAME PASSWORD         asks for a token
+ * as NAME METHOD REQUEST      a call with the token that this user was given last
  * until "WORDS" METHOD ...    calls again until the answer has these words
  * NAME: METHOD [REQUEST]      begins a call that goes on
  * NAME> REQUEST               sends on it
@@ -59,6 +62,9 @@ final class Session implements AutoCloseable {
   private static final Pattern REPEATED = Pattern.compile("(\\d+)\\*\\[([^\\]]*)\\]");
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> TOKEN =
+      Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Map<String, MethodDescriptor<Message, Message>> METHODS =
       Stream.of(
@@ -79,6 +85,10 @@ final class Session implements AutoCloseable {
   private final Wording wording = new Wording(names);
   private final List<ManagedChannel> channels = new ArrayList<>();
   private final Map<String, Call> calls = new HashMap<>();
+
+  /** By the names of their users. */
+  private final Map<String, String> tokens = new HashMap<>();
+
   private Subject subject;
 
   Session(Subject.Factory subjects) {
@@ -112,11 +122,24 @@ final class Session implements AutoCloseable {
         subject.join(Integer.parseInt(words[1]));
         connect(Integer.parseInt(words[1]));
       }
+      case "login" -> {
+        return login(words[1], words.length == 2 ? "" : words[2]);
+      }
       default -> {
         return answer(begin(step));
       }
     }
     return null;
+  }
+
+  private String login(String name, String password) {
+    Object reply =
+        begin("Authenticate name: \"%s\" password: \"%s\"".formatted(name, password)).next();
+    if (reply instanceof AuthenticateResponse granted) {
+      tokens.put(name, granted.getToken());
+      return wording.of(granted.toBuilder().clearToken().build());
+    }
+    return wording.of((Status) reply);
   }
 
   private void start(int members, List<String> flags) {
@@ -216,6 +239,12 @@ final class Session implements AutoCloseable {
     if (rest.startsWith("hasleader ")) {
       headers.put(HAS_LEADER, "true");
       rest = rest.substring("hasleader ".length());
+    }
+    if (rest.startsWith("as ")) {
+      int name = "as ".length();
+      int end = rest.indexOf(' ', name);
+      headers.put(TOKEN, tokens.getOrDefault(rest.substring(name, end), "none"));
+      rest = rest.substring(end + 1);
     }
     String[] parts = rest.split(" ", 2);
     MethodDescriptor<Message, Message> method = METHODS.get(parts[0]);

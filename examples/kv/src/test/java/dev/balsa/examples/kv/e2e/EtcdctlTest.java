@@ -235,21 +235,12 @@ class EtcdctlTest {
         .startsWith(file + " is intact: revision ");
   }
 
+  /** Users are the subject of another test: here nobody is asked. */
   @Test
-  void usersAndRoles() {
+  void aUserIsNoHarmWhereNobodyIsAsked() {
     String at = cluster.member(1).endpoint();
-    assertThat(etcdctl(at, "user", "list").succeeds().out()).isEmpty();
-    assertThat(etcdctl(at, "role", "list").succeeds().out()).isEmpty();
     assertThat(etcdctl(at, "auth", "enable").fails(1).err())
         .contains("etcdserver: root user does not exist");
-    assertThat(etcdctl(at, "user", "add", "root:secret").fails(1).err())
-        .contains("etcdserver: not capable");
-    assertThat(etcdctl(at, "role", "add", "reader").fails(1).err())
-        .contains("etcdserver: not capable");
-    assertThat(etcdctl(at, "user", "delete", "root").fails(1).err())
-        .contains("etcdserver: user name not found");
-    assertThat(etcdctl(at, "role", "grant-permission", "reader", "read", "a").fails(1).err())
-        .contains("etcdserver: role name not found");
     // etcdctl goes on without an account, and only because it is told so in these words.
     assertThat(etcdctl(at, "--user=root:secret", "get", "a").succeeds().err())
         .contains("etcdserver: authentication is not enabled");

@@ -202,4 +202,23 @@ class TlsTest {
     assertThat(etcdctl(member, "get", "by", "--print-value-only").succeeds().text())
         .isEqualTo("member-3");
   }
+
+  /**
+   * The certificate says which user a client is that shows no token; also where it is passed on.
+   */
+  @Test
+  @Order(6)
+  void aCertificateNamesTheUser() {
+    MemberProcess any = MEMBERS.get(0);
+    etcdctl(any, "user", "add", "root:secret").succeeds();
+    etcdctl(any, "user", "add", "client", "--no-password").succeeds();
+    etcdctl(any, "auth", "enable").succeeds();
+    assertThat(etcdctl(any, "get", "by").fails(1).err()).contains("permission denied");
+    etcdctl(any, "--user=root:secret", "user", "grant-role", "client", "root").succeeds();
+    for (MemberProcess member : MEMBERS) {
+      assertThat(etcdctl(member, "get", "by", "--print-value-only").succeeds().text())
+          .isEqualTo("member-3");
+    }
+    membersReachTheLeaderForClients();
+  }
 }

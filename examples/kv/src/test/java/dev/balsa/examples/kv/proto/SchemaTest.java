@@ -57,6 +57,9 @@ class SchemaTest {
     assertThat(ours)
         .containsExactlyInAnyOrderEntriesOf(
             Map.ofEntries(
+                Map.entry("authpb.User.options", "4 authpb.UserAddOptions"),
+                Map.entry("authpb.UserAddOptions", "message"),
+                Map.entry("authpb.UserAddOptions.no_password", "1 BOOL"),
                 Map.entry("etcdserverpb.AlarmType.CORRUPT", "2"),
                 Map.entry(
                     "etcdserverpb.Auth.AuthStatus",
@@ -67,6 +70,7 @@ class SchemaTest {
                 Map.entry("etcdserverpb.AuthStatusResponse.enabled", "2 BOOL"),
                 Map.entry(
                     "etcdserverpb.AuthStatusResponse.header", "1 etcdserverpb.ResponseHeader"),
+                Map.entry("etcdserverpb.AuthUserAddRequest.options", "3 authpb.UserAddOptions"),
                 Map.entry("etcdserverpb.Compare.CompareTarget.LEASE", "4"),
                 Map.entry("etcdserverpb.Compare.lease", "8 INT64 in target_union"),
                 Map.entry(

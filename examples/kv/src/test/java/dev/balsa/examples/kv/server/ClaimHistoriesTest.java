@@ -325,6 +325,7 @@ class ClaimHistoriesTest {
               member.machine,
               this,
               new Requests(this, timer, timer::nanos, Duration.ofSeconds(7)),
+              new Callers(member.machine::accounts, timer::nanos, Duration.ZERO),
               new Quota(member.machine, Long.MAX_VALUE),
               new Cleaner(member.machine, timer),
               Runnable::run);
@@ -337,6 +338,7 @@ class ClaimHistoriesTest {
               client.lease,
               ByteString.EMPTY,
               "expired",
+              null,
               this);
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.lease.Lessor;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.KvMachine;
+import dev.balsa.examples.kv.proto.AuthGrpc;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.ElectionGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
@@ -40,6 +41,7 @@ final class ServiceFixture implements AutoCloseable {
   static final long QUOTA_BYTES = 8 << 20;
   static final long ELECTION_MILLIS = 1_000;
   static final Duration WATCH_PROGRESS = Duration.ofMillis(100);
+  static final Duration TOKEN_LIFE = Duration.ofMinutes(5);
 
   final ManualTimer timer = new ManualTimer();
   final MachineParts parts =
@@ -62,6 +64,7 @@ final class ServiceFixture implements AutoCloseable {
   final ElectionGrpc.ElectionFutureStub futureElection;
   final ElectionGrpc.ElectionStub asyncElection;
 
+  final AuthGrpc.AuthBlockingStub auth;
   final MaintenanceGrpc.MaintenanceFutureStub futureMaintenance;
   final ServiceContext context;
   final LeaderWatch leaderWatch;
@@ -80,6 +83,7 @@ final class ServiceFixture implements AutoCloseable {
             machine,
             replica,
             new Requests(replica, timer, timer::nanos, Duration.ofSeconds(7)),
+            new Callers(machine::accounts, () -> timer.nanos() / 1_000_000, TOKEN_LIFE),
             new Quota(machine, QUOTA_BYTES),
             cleaner,
             task -> background.execute(task));
@@ -96,11 +100,12 @@ final class ServiceFixture implements AutoCloseable {
     LeaseTerms terms = new LeaseTerms(Duration.ofMillis(ELECTION_MILLIS), new Random(1)::nextLong);
     MemberChanges changes = new MemberChanges(context, timer, timer::nanos, Duration.ofSeconds(3));
     changes.start();
+    TokenIssue tokens = new TokenIssue(context);
     String name = InProcessServerBuilder.generateName();
     server =
         InProcessServerBuilder.forName(name)
             .directExecutor()
-            .intercept(new Door(leaderWatch, () -> replica.isLearner))
+            .intercept(new Door(leaderWatch, () -> replica.isLearner, context.callers()))
             .addService(new KvService(context))
             .addService(new WatchService(context, parts.watches.hub(), leaderWatch))
             .addService(
@@ -108,8 +113,10 @@ final class ServiceFixture implements AutoCloseable {
             .addService(new LockService(context, parts.watches.hub(), terms))
             .addService(new ElectionService(context, parts.watches.hub(), terms, leaderWatch))
             .addService(
-                new ClusterService(context, changes, new LeaderCalls(null, Duration.ofSeconds(7))))
+                new ClusterService(
+                    context, changes, new LeaderCalls(null, Duration.ofSeconds(7)), tokens))
             .addService(new MaintenanceService(context))
+            .addService(new AuthService(context, tokens, Runnable::run))
             .build();
     try {
       server.start();
@@ -130,6 +137,7 @@ final class ServiceFixture implements AutoCloseable {
     futureElection = ElectionGrpc.newFutureStub(channel);
     asyncElection = ElectionGrpc.newStub(channel);
     futureMaintenance = MaintenanceGrpc.newFutureStub(channel);
+    auth = AuthGrpc.newBlockingStub(channel);
     maintenance = MaintenanceGrpc.newBlockingStub(channel);
   }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.examples.kv.machine;
+package dev.balsa.examples.kv.store;
 
-import dev.balsa.examples.kv.store.KeyRange;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Map;
@@ -11,14 +10,14 @@ import java.util.TreeMap;
  * A set of keys, as ranges. Those that overlap are kept as one, so that it takes no more than a
  * look at one of them to know whether a key is there.
  */
-final class KeyRanges {
+public final class KeyRanges {
   /** A range without an end goes further than all others. */
   private static final Comparator<byte[]> BY_END = Comparator.nullsLast(Arrays::compareUnsigned);
 
   /** By their first keys. Invariant: none is empty, and no two overlap. */
   private final TreeMap<byte[], KeyRange> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
-  void add(KeyRange range) {
+  public void add(KeyRange range) {
     if (range.isEmpty()) {
       return;
     }
@@ -43,8 +42,23 @@ final class KeyRanges {
         : null;
   }
 
+  /** Whether they have all keys of this range, which is not empty; be it in several that adjoin. */
+  public boolean covers(KeyRange range) {
+    byte[] from = range.from();
+    while (true) {
+      Map.Entry<byte[], KeyRange> next = ranges.floorEntry(from);
+      if (next == null || BY_END.compare(next.getValue().to(), from) <= 0) {
+        return false;
+      }
+      if (BY_END.compare(next.getValue().to(), range.to()) >= 0) {
+        return true;
+      }
+      from = next.getValue().to();
+    }
+  }
+
   /** Whether they have a key in common. */
-  boolean intersects(KeyRanges other) {
+  public boolean intersects(KeyRanges other) {
     return ranges.size() > other.ranges.size()
         ? other.intersects(this)
         : ranges.values().stream().anyMatch(range -> other.overlapping(range) != null);
@@ -54,7 +68,7 @@ final class KeyRanges {
    * The keys of both, neither of which is to be used any more: the smaller is added to the larger,
    * so that keys are not moved again and again where many sets become one.
    */
-  static KeyRanges union(KeyRanges one, KeyRanges other) {
+  public static KeyRanges union(KeyRanges one, KeyRanges other) {
     if (one.ranges.size() < other.ranges.size()) {
       return union(other, one);
     }
