@@ -22,22 +22,17 @@ import java.nio.ByteBuffer;
  * <p>Used by one thread. Nothing is allocated for a record unless the buffer must grow.
  */
 final class BatchBuffer {
-  private static final int FIRST_CAPACITY = 64 << 10;
+  private static final int FIRST_CAPACITY = 2 << 10;
   private static final byte[] ZEROS = new byte[8 << 10];
 
   private final Checksums checksums = new Checksums();
   private final RecordWriter records = new RecordWriter();
   private final BlockHeader header = new BlockHeader();
-  private ByteBuffer buffer;
+  private ByteBuffer buffer = ByteBuffer.allocateDirect(FIRST_CAPACITY);
   private int mask;
   private int sectorBytes;
   private long position;
   private int dataEnd;
-
-  /** For segments of so many bytes: none is longer, but for the sake of one entry. */
-  BatchBuffer(int segmentBytes) {
-    buffer = ByteBuffer.allocateDirect(Math.min(FIRST_CAPACITY, segmentBytes));
-  }
 
   /** Begins a batch at {@code position}, knowing everything up to {@code syncedUpTo} durable. */
   void begin(SegmentHeader segment, long newPosition, long syncedUpTo) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal;
 
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /** Checksums over parts of a buffer. Not safe for use by several threads. */
@@ -24,6 +25,11 @@ final class Checksums {
 
   /** Adds a part of a buffer to a checksum; leaves position and limit as they were. */
   static void update(CRC32C crc, ByteBuffer buffer, int at, int length) {
+    if (buffer.hasArray()) {
+      Objects.checkFromIndexSize(at, length, buffer.capacity());
+      crc.update(buffer.array(), buffer.arrayOffset() + at, length);
+      return;
+    }
     int position = buffer.position();
     int limit = buffer.limit();
     buffer.limit(at + length).position(at);

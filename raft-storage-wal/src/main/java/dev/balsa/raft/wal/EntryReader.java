@@ -16,6 +16,9 @@ final class EntryReader {
   /** How much is read at once, unless one entry is longer. */
   private static final int SPAN_BYTES = 1 << 20;
 
+  /** Spans differ by little: a buffer that just fits one would be too short for the next. */
+  private static final int GROWTH_BYTES = 8 << 10;
+
   private static final ByteBuffer NONE = ByteBuffer.allocate(0);
 
   private final SegmentTable segments;
@@ -40,7 +43,7 @@ final class EntryReader {
       }
       int bytes = (int) (end(places.get(to - 1)) - start);
       if (buffer.capacity() < bytes) {
-        buffer = ByteBuffer.allocate(bytes);
+        buffer = ByteBuffer.allocate((int) BatchBuffer.roundUp(bytes, GROWTH_BYTES));
       }
       buffer.clear().limit(bytes);
       if (segment == null || !segment.read(buffer, start - segment.header().firstPosition())) {

@@ -21,7 +21,7 @@ final class RecordWriter {
   /** No record is longer, but for the payload: type, three numbers, kind, length, CRC, end. */
   static final int MAX_BYTES = 1 + 3 * 10 + 1 + 5 + 4 + 1;
 
-  private static final int FIRST_CAPACITY = 4 << 10;
+  private static final int FIRST_CAPACITY = 512;
 
   private static final VarHandle INTS =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);

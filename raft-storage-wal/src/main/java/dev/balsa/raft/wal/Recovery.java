@@ -103,7 +103,10 @@ final class Recovery {
 
   private void open(Segment segment) throws IOException {
     file = fileSystem.open(segment.path());
-    reader = new SegmentReader(segment.path(), segment.header(), file);
+    reader =
+        reader == null
+            ? new SegmentReader(segment.path(), segment.header(), file)
+            : reader.next(segment.path(), segment.header(), file);
     batches = 0;
     lastBatchOffset = 0;
     lastBatchIdentified = true;
@@ -179,7 +182,7 @@ final class Recovery {
    * would lose its only copy of the hard states when those segments go, and not open again.
    */
   private void restoreHead(SegmentHeader header) throws IOException {
-    BatchBuffer head = new BatchBuffer(header.headBytes());
+    BatchBuffer head = new BatchBuffer();
     head.begin(header, header.firstPosition() + header.sectorBytes(), header.firstPosition());
     groups.addGroups(head);
     ByteBuffer bytes = head.finish();

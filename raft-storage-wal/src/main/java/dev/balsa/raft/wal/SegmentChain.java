@@ -28,7 +28,7 @@ final class SegmentChain {
 
   private static Segment readHeader(WalConfig config, Path path) throws IOException {
     try (StorageFile opened = config.fileSystem().openForReading(path)) {
-      ByteBuffer bytes = ByteBuffer.allocateDirect(SegmentHeader.READ_BYTES);
+      ByteBuffer bytes = ByteBuffer.allocate(SegmentHeader.READ_BYTES);
       Damage.read(path, opened, bytes, 0);
       bytes.flip();
       SegmentHeader header = SegmentHeader.read(bytes, path, opened.size(), new Checksums());

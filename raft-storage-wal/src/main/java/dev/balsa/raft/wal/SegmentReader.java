@@ -62,6 +62,13 @@ final class SegmentReader {
     this.file = file;
   }
 
+  /** A reader of another segment, which takes over the memory of this one: it reads no more. */
+  SegmentReader next(Path nextPath, SegmentHeader nextHeader, StorageFile nextFile) {
+    SegmentReader next = new SegmentReader(nextPath, nextHeader, nextFile);
+    next.ahead = ahead.limit(0);
+    return next;
+  }
+
   /** Why nothing was found. */
   String problem() {
     return problem;

@@ -151,7 +151,7 @@ final class SegmentWriter {
 
   private BatchBuffer freeBuffer() {
     BatchBuffer free = freeBuffers.poll();
-    return free == null ? new BatchBuffer(config.segmentBytes()) : free;
+    return free == null ? new BatchBuffer() : free;
   }
 
   private void release(BatchBuffer buffer) {

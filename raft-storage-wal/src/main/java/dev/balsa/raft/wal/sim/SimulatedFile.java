@@ -32,9 +32,7 @@ final class SimulatedFile {
     if (!unreadable.isEmpty()) {
       count = readable(from, count);
     }
-    ByteBuffer part = target.duplicate().limit(target.position() + count);
-    cached.read(part, from);
-    target.position(target.position() + count);
+    cached.read(target, from, count);
     return count;
   }
 
@@ -56,10 +54,12 @@ final class SimulatedFile {
 
   void writeCached(byte[] bytes, int position) {
     cached.write(bytes, 0, position, bytes.length);
-    // A disk puts another sector in the place of one that it cannot read when it is written.
-    unreadable
-        .entrySet()
-        .removeIf(r -> position <= r.getKey() && r.getValue() <= end(bytes, position));
+    if (!unreadable.isEmpty()) {
+      // A disk puts another sector in the place of one that it cannot read when it is written.
+      unreadable
+          .entrySet()
+          .removeIf(r -> position <= r.getKey() && r.getValue() <= end(bytes, position));
+    }
   }
 
   private static int end(byte[] bytes, int position) {
@@ -90,7 +90,7 @@ final class SimulatedFile {
 
   void replace(byte[] content) {
     durable = new Pages();
-    durable.write(content, 0, 0, content.length);
+    durable.write(content.clone(), 0, 0, content.length);
     dropCache();
   }
 

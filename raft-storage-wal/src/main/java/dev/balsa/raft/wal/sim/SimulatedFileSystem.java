@@ -4,6 +4,7 @@ package dev.balsa.raft.wal.sim;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
+import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -43,6 +44,7 @@ public final class SimulatedFileSystem implements FileSystem {
   /** The smallest unit that a power cut keeps or loses, unless told otherwise, in bytes. */
   public static final int DEFAULT_SECTOR_BYTES = 512;
 
+  private static final String DOT_NAME = File.separator + ".";
   private static final IoObserver NOBODY = (operation, path, count) -> {};
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(1 << 16).asReadOnlyBuffer();
@@ -55,7 +57,7 @@ public final class SimulatedFileSystem implements FileSystem {
   private long operations;
 
   /** Files opened in an earlier generation are dead. */
-  private long generation;
+  private volatile long generation;
 
   private final WriteTroubles troubles = new WriteTroubles();
   private boolean ignoresSyncs;
@@ -265,7 +267,9 @@ public final class SimulatedFileSystem implements FileSystem {
   }
 
   private static Path normal(Path path) {
-    return path.toAbsolutePath().normalize();
+    Path absolute = path.toAbsolutePath();
+    // Few paths have "." or ".." in them, and it takes long to find that out name by name.
+    return absolute.toString().contains(DOT_NAME) ? absolute.normalize() : absolute;
   }
 
   /** Counts an I/O and tells the observer, who may make it fail. */
@@ -433,7 +437,7 @@ public final class SimulatedFileSystem implements FileSystem {
   }
 
   /** Whether files opened in this generation still live: no power cut has come since. */
-  synchronized boolean isCurrent(long opened) {
+  boolean isCurrent(long opened) {
     return opened == generation;
   }
 
@@ -460,7 +464,8 @@ public final class SimulatedFileSystem implements FileSystem {
   /** A file that is written ahead is nothing but zeros: they are kept once. */
   private byte[] take(ByteBuffer source, int count) {
     int from = source.position();
-    if (count <= ZEROS.capacity() && source.slice(from, count).equals(ZEROS.slice(0, count))) {
+    boolean mayBeZeros = count > 0 && count <= ZEROS.capacity() && source.get(from) == 0;
+    if (mayBeZeros && source.slice(from, count).equals(ZEROS.slice(0, count))) {
       zeros = zeros.length == count ? zeros : new byte[count];
       source.position(from + count);
       return zeros;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.sim;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,12 +34,12 @@ final class SimulatedNames {
 
   List<String> list(Path directory) {
     List<String> names = new ArrayList<>();
+    String prefix =
+        directory.getParent() == null ? directory.toString() : directory + File.separator;
     for (Path path : cached.tailMap(directory, false).keySet()) {
-      if (!path.startsWith(directory)) {
-        break;
-      }
-      if (directory.equals(path.getParent())) {
-        names.add(path.getFileName().toString());
+      String text = path.toString();
+      if (text.startsWith(prefix) && text.indexOf(File.separatorChar, prefix.length()) < 0) {
+        names.add(text.substring(prefix.length()));
       }
     }
     names.sort(null);

@@ -3,6 +3,7 @@ package dev.balsa.raft.wal.sim;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -57,7 +58,11 @@ final class Unsynced {
 
   /** The file's pages are taken for clean, whatever is on the disk. */
   void forget(SimulatedFile file) {
-    changes.removeIf(change -> fileOf(change) == file);
+    for (int i = changes.size() - 1; i >= 0; i--) {
+      if (fileOf(changes.get(i)) == file) {
+        changes.remove(i);
+      }
+    }
   }
 
   /** What a directory's sync makes durable. */
@@ -76,6 +81,9 @@ final class Unsynced {
 
   /** The files with changes, by the names that they have now; those that have none are missing. */
   SortedSet<Path> files(SimulatedNames names) {
+    if (changes.isEmpty()) {
+      return Collections.emptySortedSet();
+    }
     SortedSet<Path> files = new TreeSet<>();
     SimulatedFile last = null;
     for (Change change : changes) {
