@@ -45,10 +45,10 @@ final class Admission {
   }
 
   private boolean isFromPeer(Message message) {
-    MemberId from = message.route().from();
-    if (!message.route().to().matches(raft.self()) || from.id() == raft.self().id()) {
-      raft.out()
-          .violation(from.id(), Kind.NOT_FOR_ME, "from " + from + " to " + message.route().to());
+    Route route = message.route();
+    MemberId from = route.from();
+    if (!route.to().matches(raft.self()) || from.id() == raft.self().id()) {
+      raft.out().violation(from.id(), Kind.NOT_FOR_ME, "from " + from + " to " + route.to());
       return false;
     }
     Member known = raft.membership().member(from.id());
@@ -70,13 +70,13 @@ final class Admission {
   }
 
   private boolean isSound(Message message) {
-    long from = message.from();
-    if (message.term() < 0) {
-      raft.out().violation(from, Kind.MALFORMED, "term " + message.term());
+    long term = message.term();
+    if (term < 0) {
+      raft.out().violation(message.from(), Kind.MALFORMED, "term " + term);
       return false;
     }
-    if (message.term() - raft.term() > MAX_TERM_JUMP) {
-      raft.out().violation(from, Kind.ABSURD_TERM, raft.term() + " to " + message.term());
+    if (term - raft.term() > MAX_TERM_JUMP) {
+      raft.out().violation(message.from(), Kind.ABSURD_TERM, raft.term() + " to " + term);
       return false;
     }
     String problem =
@@ -87,7 +87,7 @@ final class Admission {
           default -> null;
         };
     if (problem != null) {
-      raft.out().violation(from, Kind.MALFORMED, problem);
+      raft.out().violation(message.from(), Kind.MALFORMED, problem);
     }
     return problem == null;
   }
@@ -127,10 +127,11 @@ final class Admission {
   }
 
   private boolean admitsTerm(Message message) {
-    if (message.term() > raft.term()) {
+    long term = message.term();
+    if (term > raft.term()) {
       return admitsNewer(message);
     }
-    return message.term() == raft.term() || admitsOlder(message);
+    return term == raft.term() || admitsOlder(message);
   }
 
   private boolean admitsNewer(Message message) {

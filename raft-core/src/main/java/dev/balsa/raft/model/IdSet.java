@@ -44,7 +44,13 @@ public final class IdSet {
   }
 
   public boolean contains(long id) {
-    return Arrays.binarySearch(ids, id) >= 0;
+    // There are few: a search by halves would take longer.
+    for (long each : ids) {
+      if (each == id) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The union of both sets. */

@@ -46,6 +46,11 @@ final class GroupClock {
     return toldOf + raw.ticksUntilDue();
   }
 
+  /** Whether the core has to be told now. Most turns have no tick, and need not ask it. */
+  boolean isDue() {
+    return toldOf < loop.ticks() && dueTick() <= loop.ticks();
+  }
+
   /** The core hears of this turn's tick, too. */
   void tellAll() {
     tellOf(loop.ticks());

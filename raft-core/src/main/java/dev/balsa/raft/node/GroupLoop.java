@@ -2,8 +2,9 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -212,8 +213,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     Message message = taken.message;
     raw.step(message);
     self.onMessage(message);
-    isStatusOld |=
-        message.type() != MessageType.HEARTBEAT && message.type() != MessageType.HEARTBEAT_RESPONSE;
+    isStatusOld |= !(message instanceof Heartbeat || message instanceof HeartbeatResponse);
   }
 
   void onUnreachable(long peer) {
@@ -249,12 +249,16 @@ final class GroupLoop<R> extends TickWheel.Timer {
   }
 
   private long dueTick() {
+    return Math.min(clock.dueTick(), hostDueTick());
+  }
+
+  /** When something is due of which the core knows nothing. */
+  private long hostDueTick() {
     if (clients.needsEachTick() || applier.hasParkedReads()) {
       return host.ticksBefore() + 1;
     }
     long fetchDue = Math.min(snapshots.dueTick(), retries.dueTick());
-    long ownDue = Math.min(clients.dueTick(), self.dueTick());
-    return Math.min(clock.dueTick(), Math.min(fetchDue, ownDue));
+    return Math.min(fetchDue, Math.min(clients.dueTick(), self.dueTick()));
   }
 
   private void onTick(long now) {
@@ -337,7 +341,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
 
   private void passTime() {
     boolean isDropped = !messages.isEmpty() && clock.maybeDropTick();
-    if (!isDropped && dueTick() <= host.ticks()) {
+    if (!isDropped && (clock.isDue() || hostDueTick() <= host.ticks())) {
       clock.tellAll();
       onTick(host.ticks());
     }

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 final class HostLoop implements Agent {
   private final HostParts parts;
   private final String name;
+  private final long tickNanos;
 
   /** What its groups' workers have done. Never refused, never dropped. */
   private final Mailbox completions;
@@ -48,6 +49,7 @@ final class HostLoop implements Agent {
   HostLoop(HostParts parts, String name, Mailbox completions) {
     this.parts = parts;
     this.name = name;
+    this.tickNanos = parts.options.tick().toNanos();
     this.completions = completions;
     this.ending = new LoopEnding(parts, this);
   }
@@ -69,13 +71,12 @@ final class HostLoop implements Agent {
     if (!isStarted || ending.isStopped()) {
       return Long.MAX_VALUE;
     }
-    long tick = parts.options.tick().toNanos();
     if (!active.isEmpty()) {
       // Their turn is due already.
-      return nextTick - tick;
+      return nextTick - tickNanos;
     }
     long idle = idleTicks();
-    return idle == Long.MAX_VALUE ? idle : nextTick + idle * tick;
+    return idle == Long.MAX_VALUE ? idle : nextTick + idle * tickNanos;
   }
 
   // ---------------------------------------------------------------- for any thread
@@ -130,7 +131,7 @@ final class HostLoop implements Agent {
   /** The transport delivers: time begins to count. */
   void onStarted() {
     isStarted = true;
-    nextTick = parts.clock.nanoTime() + parts.options.tick().toNanos();
+    nextTick = parts.clock.nanoTime() + tickNanos;
     tellGroups(GroupLoop::onStarted);
   }
 
@@ -202,8 +203,7 @@ final class HostLoop implements Agent {
     if (!isStarted || now - nextTick < 0) {
       return;
     }
-    long tick = parts.options.tick().toNanos();
-    long passed = (now - nextTick) / tick + 1;
+    long passed = (now - nextTick) / tickNanos + 1;
     long idle = idleTicks();
     if (passed > idle) {
       // Late by more than a tick, it was held up, and nobody knows for how much of its sleep. Were
@@ -213,7 +213,7 @@ final class HostLoop implements Agent {
       passed = Math.max(0, idle - late);
     }
     ticks += passed;
-    nextTick += passed * tick;
+    nextTick += passed * tickNanos;
     wheel.skip(passed);
   }
 
@@ -221,11 +221,10 @@ final class HostLoop implements Agent {
     if (!isStarted || now - nextTick < 0) {
       return 0;
     }
-    long tick = parts.options.tick().toNanos();
-    long missed = (now - nextTick) / tick;
+    long missed = (now - nextTick) / tickNanos;
     // Missed ticks are dropped: a loop that was held up, and not its peers, is what was slow.
     parts.metrics.ticksMissed.add(missed);
-    nextTick += (missed + 1) * tick;
+    nextTick += (missed + 1) * tickNanos;
     ticks++;
     if (isFull && ticks % parts.options.electionTicks() == 0) {
       parts.log.lookForRoom();

@@ -59,8 +59,14 @@ final class ReadyWork<R> {
 
   void carryOut(Ready now) {
     persist(now);
-    tell(now);
-    settle(now);
+    if (now.extras() != Ready.Extras.NONE) {
+      tell(now);
+      settle(now);
+    }
+    if (clients.canFlush()) {
+      // Refused, or free to try again: in the next turn.
+      group.touch();
+    }
     apply(now);
     coldReads.fetch(now.fetches());
     if (now.snapshotFetch() != null) {
@@ -107,10 +113,6 @@ final class ReadyWork<R> {
       if (batch != null) {
         parts.applies.add(Task.of(() -> applier.read(read.index(), batch)));
       }
-    }
-    if (clients.canFlush()) {
-      // Refused, or free to try again: in the next turn.
-      group.touch();
     }
   }
 

@@ -15,6 +15,7 @@ import dev.balsa.raft.message.ReadIndex;
 import dev.balsa.raft.message.ReadIndexResponse;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Refusal;
@@ -25,13 +26,14 @@ final class EnvelopeWriter {
   private EnvelopeWriter() {}
 
   static Wire.Envelope envelope(long group, Message message) {
+    Route route = message.route();
     Wire.Envelope.Builder out =
         Wire.Envelope.newBuilder()
             .setGroup(group)
-            .setFromId(message.route().from().id())
-            .setFromIncarnation(message.route().from().incarnation())
-            .setToId(message.route().to().id())
-            .setToIncarnation(message.route().to().incarnation())
+            .setFromId(route.from().id())
+            .setFromIncarnation(route.from().incarnation())
+            .setToId(route.to().id())
+            .setToIncarnation(route.to().incarnation())
             .setTerm(message.term());
     switch (message.type()) {
       case REQUEST_VOTE -> out.setRequestVote(of((RequestVote) message));

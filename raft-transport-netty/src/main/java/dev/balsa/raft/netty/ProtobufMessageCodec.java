@@ -12,6 +12,8 @@ import dev.balsa.raft.netty.proto.Wire;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -35,6 +37,9 @@ public final class ProtobufMessageCodec implements MessageCodec {
   /** The length and the checksum of the head. */
   private static final int PREFIX_BYTES = 8;
 
+  private static final VarHandle INTS =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
   /** A codec; has no state. */
   public ProtobufMessageCodec() {}
 
@@ -47,11 +52,10 @@ public final class ProtobufMessageCodec implements MessageCodec {
   @Override
   public List<ByteBuffer> encode(long group, Message message) {
     Wire.Envelope head = head(group, message);
-    ByteBuffer prefixAndHead = ByteBuffer.allocate(PREFIX_BYTES + head.getSerializedSize());
-    putHead(head, prefixAndHead);
+
     int payloads = payloadCount(message);
     List<ByteBuffer> buffers = new ArrayList<>(1 + payloads);
-    buffers.add(prefixAndHead.flip());
+    buffers.add(ByteBuffer.wrap(withPrefix(head)));
     for (int i = 0; i < payloads; i++) {
       byte[] payload = payload(message, i);
       if (payload.length > 0) {
@@ -73,18 +77,20 @@ public final class ProtobufMessageCodec implements MessageCodec {
       throw new MalformedMessageException(
           "a head of " + Integer.toUnsignedString(headLength) + " bytes in " + in.remaining());
     }
-    ByteBuffer headBytes = in.slice(PREFIX_BYTES, headLength);
-    if (headChecksum(headLength, headBytes.duplicate()) != headCrc) {
+    byte[] withPrefix = new byte[PREFIX_BYTES + headLength];
+    in.rewind().get(withPrefix);
+    if (headChecksum(withPrefix) != headCrc) {
       throw new MalformedMessageException("the head of a message is damaged");
     }
-    in.position(PREFIX_BYTES + headLength);
-    return decode(headBytes, in);
+    return decode(withPrefix, in);
   }
 
-  private static Envelope decode(ByteBuffer headBytes, ByteBuffer payloads)
+  private static Envelope decode(byte[] withPrefix, ByteBuffer payloads)
       throws MalformedMessageException {
     try {
-      Wire.Envelope head = Wire.Envelope.parseFrom(headBytes);
+      Wire.Envelope head =
+          Wire.Envelope.parser()
+              .parseFrom(withPrefix, PREFIX_BYTES, withPrefix.length - PREFIX_BYTES);
       Message message = EnvelopeReader.message(head, payloads);
       if (payloads.hasRemaining()) {
         throw new MalformedMessageException(
@@ -119,46 +125,39 @@ public final class ProtobufMessageCodec implements MessageCodec {
 
   /** Writes the message whose head this is; the payloads are copied once, from their arrays. */
   static void writeTo(ByteBuf out, Wire.Envelope head, Message message) {
-    int length = PREFIX_BYTES + head.getSerializedSize();
-    out.ensureWritable(length);
-    putHead(head, out.internalNioBuffer(out.writerIndex(), length));
-    out.writerIndex(out.writerIndex() + length);
+    out.writeBytes(withPrefix(head));
     for (int i = 0; i < payloadCount(message); i++) {
       out.writeBytes(payload(message, i));
     }
   }
 
-  private static void putHead(Wire.Envelope head, ByteBuffer out) {
-    int start = out.position();
+  /** A head is short: an array of it costs less than the views of a buffer that would spare one. */
+  private static byte[] withPrefix(Wire.Envelope head) {
     int length = head.getSerializedSize();
-    ByteBuffer bytes = out.slice(start + PREFIX_BYTES, length);
+    byte[] bytes = new byte[PREFIX_BYTES + length];
     try {
-      CodedOutputStream coded = CodedOutputStream.newInstance(bytes.duplicate());
-      head.writeTo(coded);
-      coded.flush();
+      head.writeTo(CodedOutputStream.newInstance(bytes, PREFIX_BYTES, length));
     } catch (IOException e) {
       throw new UncheckedIOException("a head is longer than it said", e);
     }
-    out.putInt(length).putInt(headChecksum(length, bytes)).position(start + PREFIX_BYTES + length);
+    INTS.set(bytes, 0, length);
+    INTS.set(bytes, Integer.BYTES, headChecksum(bytes));
+    return bytes;
   }
 
   /** Over the length too: else a changed length would go unseen where heads are short. */
-  private static int headChecksum(int length, ByteBuffer head) {
+  private static int headChecksum(byte[] withPrefix) {
     CRC32C crc = new CRC32C();
-    crc.update(length >>> 24);
-    crc.update(length >>> 16);
-    crc.update(length >>> 8);
-    crc.update(length);
-    crc.update(head);
+    crc.update(withPrefix, 0, Integer.BYTES);
+    crc.update(withPrefix, PREFIX_BYTES, withPrefix.length - PREFIX_BYTES);
     return (int) crc.getValue();
   }
 
   private static int payloadCount(Message message) {
-    return switch (message.type()) {
-      case APPEND_ENTRIES -> ((AppendEntries) message).entries().size();
-      case PROPOSE -> ((Propose) message).payloads().size();
-      default -> 0;
-    };
+    if (message instanceof AppendEntries append) {
+      return append.entries().size();
+    }
+    return message instanceof Propose propose ? propose.payloads().size() : 0;
   }
 
   private static byte[] payload(Message message, int place) {
