@@ -59,8 +59,16 @@ final class Digests {
 
     @Override
     public void write(byte[] bytes, int offset, int length) {
-      for (int i = offset; i < offset + length; i++) {
-        write(bytes[i]);
+      int at = offset;
+      int end = offset + length;
+      while (at < end) {
+        if (count % Long.BYTES == 0 && end - at >= Long.BYTES) {
+          digest = Chance.mix(digest ^ Long.reverseBytes((long) LONGS.get(bytes, at)));
+          count += Long.BYTES;
+          at += Long.BYTES;
+        } else {
+          write(bytes[at++]);
+        }
       }
     }
 

@@ -167,6 +167,7 @@ enum FaultKind {
     return new Span(30_000, 600_000);
   }
 
+  private final String words = name().toLowerCase(Locale.ROOT).replace('_', '-');
   private final Span gap;
   private final Span length;
   private final Fault fault;
@@ -221,6 +222,6 @@ enum FaultKind {
   /** Its name in words with hyphens. */
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    return words;
   }
 }

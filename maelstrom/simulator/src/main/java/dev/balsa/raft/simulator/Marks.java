@@ -52,6 +52,8 @@ final class Marks {
   private static final List<String> NAMES = names();
   private static final List<String> REACHABLE =
       NAMES.stream().filter(name -> !EXCLUDED.contains(name)).toList();
+  private static final int ROLE_COUNT = RoleType.values().length;
+  private static final int RELATION_COUNT = Relation.values().length;
   private static final int MESSAGES = 0;
   private static final int ROLES =
       MessageType.values().length * RoleType.values().length * Relation.values().length;
@@ -162,8 +164,8 @@ final class Marks {
 
   private void onMessage(NodeView before, Message message) {
     int relation = 1 + Long.compare(message.term(), before.term());
-    int typeAndRole = message.type().ordinal() * RoleType.values().length + before.role().ordinal();
-    reached.set(MESSAGES + typeAndRole * Relation.values().length + relation);
+    int typeAndRole = message.type().ordinal() * ROLE_COUNT + before.role().ordinal();
+    reached.set(MESSAGES + typeAndRole * RELATION_COUNT + relation);
   }
 
   private void onRefusal(Asked asked, Refusal refusal) {

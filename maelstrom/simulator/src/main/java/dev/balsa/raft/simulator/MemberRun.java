@@ -90,6 +90,9 @@ final class MemberRun<R> implements Turns.Member {
   }
 
   private void onTrace(TraceEvent event) {
+    if (NodeView.isRoutine(event)) {
+      return;
+    }
     // What another directory remembers, or does not, is bound by no rule.
     if (!member.disk().isForeign()) {
       world.marks().on(view, event);

@@ -12,6 +12,9 @@ import java.util.Arrays;
  * <p>A heap over parallel arrays: nothing is allocated for an event but what it does. Four children
  * a node make it half as deep as two would, and a key of one word costs one comparison. What an
  * event does stays at its place while the heap moves numbers.
+ *
+ * <p>Most events are a turn or a message away, and there are few of those at a time. They wait in a
+ * short row of their own, and never sink through what is planned for the rest of the run.
  */
 final class Scheduler {
   private static final int FIRST_CAPACITY = 256;
@@ -23,7 +26,16 @@ final class Scheduler {
   /** Some 39 hours: nothing happens later. */
   private static final long END_OF_TIME = Long.MAX_VALUE >>> TIE_BITS;
 
+  private static final long SOON_NANOS = 2_000_000;
+  private static final int MAX_SOON = 32;
+
   private final Chance ties;
+
+  /** The keys of the events in the row, descending: the next is the last. */
+  private final long[] soonKeys = new long[MAX_SOON];
+
+  private final Runnable[] soonActions = new Runnable[MAX_SOON];
+  private int soon;
 
   /**
    * When, and behind it some chance. Two of one instant may be equal: the heap has an order, too.
@@ -60,7 +72,7 @@ final class Scheduler {
 
   /** How many events are to come. */
   int size() {
-    return size;
+    return size + soon;
   }
 
   /** Lets this happen {@code delayNanos} from now, at least 0. */
@@ -68,24 +80,51 @@ final class Scheduler {
     if (delayNanos < 0) {
       throw new IllegalArgumentException("a delay of " + delayNanos + " ns");
     }
+    long time = now + Math.min(delayNanos, END_OF_TIME - now);
+    long key = time << TIE_BITS | ties.nextLong() >>> Long.SIZE - TIE_BITS;
+    if (delayNanos < SOON_NANOS && soon < MAX_SOON) {
+      addToRow(key, action);
+    } else {
+      addToHeap(key, action);
+    }
+  }
+
+  private void addToRow(long key, Runnable action) {
+    int at = soon++;
+    for (; at > 0 && soonKeys[at - 1] <= key; at--) {
+      soonKeys[at] = soonKeys[at - 1];
+      soonActions[at] = soonActions[at - 1];
+    }
+    soonKeys[at] = key;
+    soonActions[at] = action;
+  }
+
+  private void addToHeap(long key, Runnable action) {
     if (size == keys.length) {
       keys = Arrays.copyOf(keys, 2 * size);
       actions = Arrays.copyOf(actions, 2 * size);
       addPlaces(2 * size);
     }
-    long time = now + Math.min(delayNanos, END_OF_TIME - now);
     int place = places[size];
     actions[place] = action;
-    siftUp(size++, time << TIE_BITS | ties.nextLong() >>> Long.SIZE - TIE_BITS, place);
+    siftUp(size++, key, place);
   }
 
   /** Lets the next event happen if it is due by {@code untilNanos}; else time moves there. */
   boolean runNext(long untilNanos) {
-    if (size == 0 || keys[0] >>> TIE_BITS > untilNanos) {
+    boolean isInRow = soon > 0 && (size == 0 || soonKeys[soon - 1] < keys[0]);
+    long time = (isInRow ? soonKeys[soon - 1] : keys[0]) >>> TIE_BITS;
+    if (size() == 0 || time > untilNanos) {
       now = untilNanos;
       return false;
     }
-    now = keys[0] >>> TIE_BITS;
+    now = time;
+    Runnable action = isInRow ? soonActions[--soon] : takeFromHeap();
+    action.run();
+    return true;
+  }
+
+  private Runnable takeFromHeap() {
     int place = places[0];
     Runnable action = actions[place];
     actions[place] = null;
@@ -95,8 +134,7 @@ final class Scheduler {
     if (size > 0) {
       siftDown(keys[size], last);
     }
-    action.run();
-    return true;
+    return action;
   }
 
   private void siftUp(int from, long key, int place) {

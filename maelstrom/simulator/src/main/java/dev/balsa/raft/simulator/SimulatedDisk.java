@@ -16,7 +16,8 @@ import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
-import java.util.TreeSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.function.ObjLongConsumer;
 
 /**
@@ -71,7 +72,10 @@ final class SimulatedDisk {
   private boolean isSmall;
 
   /** The log's files with writes that were not synced, in this life or one before. */
-  private final TreeSet<Path> unsynced = new TreeSet<>();
+  private final Set<Path> unsynced = new LinkedHashSet<>();
+
+  /** What the log changed last, and most likely changes next. */
+  private Path lastOfLog;
 
   SimulatedDisk(long member, World<?> world, Runnable onCrash) {
     this.member = member;
@@ -168,10 +172,19 @@ final class SimulatedDisk {
     }
     if (operation.isChange()) {
       world.trace().note("io", member, count * 31 + operation.ordinal(), new Io(operation, path));
-      if (DIRECTORY.equals(path) || DIRECTORY.equals(path.getParent())) {
+      if (isOfLog(path)) {
         noteOfLog(operation, path);
       }
     }
+  }
+
+  /** Whether it is the log's directory, or lies right in it. */
+  private boolean isOfLog(Path path) {
+    if (path != lastOfLog && !DIRECTORY.equals(path) && !DIRECTORY.equals(path.getParent())) {
+      return false;
+    }
+    lastOfLog = path;
+    return true;
   }
 
   private void noteOfLog(Operation operation, Path path) {

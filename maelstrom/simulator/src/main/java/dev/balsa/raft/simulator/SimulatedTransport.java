@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageCodec;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
-import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.TreeMap;
 
 /**
@@ -36,6 +37,12 @@ final class SimulatedTransport implements Transport {
     private long pauseNanos = SHORTEST_PAUSE;
 
     private boolean toldUnreachable;
+
+    /** The last heartbeat that it was sent, or answer to one. */
+    private Message beat;
+
+    private long beatGroup;
+    private Frame beatFrame;
   }
 
   /** The world around one transport. */
@@ -56,7 +63,9 @@ final class SimulatedTransport implements Transport {
   private final World world;
   private final SimulatedMember<?> owner;
   private final MessageCodec codec;
-  private final TreeMap<Long, Peer> peers = new TreeMap<>();
+
+  /** By id; null for who is none. */
+  private final Peer[] peers = new Peer[(int) Observed.MAX_MEMBERS];
 
   /** Whom this run has let in, by data directory: the latest start of each. */
   private final TreeMap<Long, LogIdentity> met = new TreeMap<>();
@@ -97,20 +106,26 @@ final class SimulatedTransport implements Transport {
   public void start(LogIdentity self, Listener listener) {
     this.self = self;
     this.listener = listener;
-    peers.forEach(this::connect);
+    for (int id = 0; id < peers.length; id++) {
+      if (peers[id] != null) {
+        connect(id, peers[id]);
+      }
+    }
   }
 
   @Override
   public void addPeer(long id, String address) {
-    Peer peer = peers.computeIfAbsent(id, key -> new Peer());
+    if (peers[(int) id] == null) {
+      peers[(int) id] = new Peer();
+    }
     if (isOpen()) {
-      connect(id, peer);
+      connect(id, peers[(int) id]);
     }
   }
 
   @Override
   public void removePeer(long id) {
-    peers.remove(id);
+    peers[(int) id] = null;
     world.network.reset(id(), id);
   }
 
@@ -121,7 +136,7 @@ final class SimulatedTransport implements Transport {
     }
     owner.onSend(message);
     long to = message.to();
-    Peer peer = peers.get(to);
+    Peer peer = peers[(int) to];
     if (peer == null) {
       return;
     }
@@ -133,14 +148,27 @@ final class SimulatedTransport implements Transport {
       tellUnreachable(to, peer);
       return;
     }
-    Frame frame = new Frame(id(), to, join(codec.encode(group, message)));
+    Frame frame = frame(group, message, to, peer);
     world.trace.note("send", id(), frame.digest(), message);
     world.network.send(frame);
   }
 
+  /** Most heartbeats and their answers say what the last one did, and so have the same bytes. */
+  private Frame frame(long group, Message message, long to, Peer peer) {
+    if (!(message instanceof Heartbeat || message instanceof HeartbeatResponse)) {
+      return Frame.of(id(), to, codec.encode(group, message));
+    }
+    if (group != peer.beatGroup || !message.equals(peer.beat)) {
+      peer.beatGroup = group;
+      peer.beat = message;
+      peer.beatFrame = Frame.of(id(), to, codec.encode(group, message));
+    }
+    return peer.beatFrame;
+  }
+
   @Override
   public boolean isReachable(long id) {
-    Peer peer = peers.get(id);
+    Peer peer = peers[(int) id];
     return peer != null
         && peer.state == State.CONNECTED
         && peer.connection == world.network.connection(id(), id);
@@ -156,23 +184,13 @@ final class SimulatedTransport implements Transport {
     }
     MessageCodec.Envelope envelope;
     try {
-      envelope = codec.decode(ByteBuffer.wrap(frame.bytes()));
+      envelope = frame.decode(codec);
     } catch (MalformedMessageException e) {
       world.trace.note("malformed", id(), frame.digest(), e.getMessage());
       return;
     }
     world.trace.note("receive", id(), frame.digest(), envelope.message());
     listener.onMessage(envelope.group(), envelope.message());
-  }
-
-  private static byte[] join(List<ByteBuffer> buffers) {
-    int length = 0;
-    for (ByteBuffer buffer : buffers) {
-      length += buffer.remaining();
-    }
-    ByteBuffer frame = ByteBuffer.allocate(length);
-    buffers.forEach(frame::put);
-    return frame.array();
   }
 
   private void tellUnreachable(long id, Peer peer) {
@@ -195,7 +213,7 @@ final class SimulatedTransport implements Transport {
   }
 
   private void onConnected(long id, Peer peer) {
-    if (peers.get(id) != peer) {
+    if (peers[(int) id] != peer) {
       return;
     }
     SimulatedTransport remote = world.directory.find(id);

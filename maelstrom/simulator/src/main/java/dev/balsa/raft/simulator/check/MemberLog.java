@@ -52,7 +52,9 @@ public final class MemberLog {
     }
     if (!persist.entries().isEmpty()) {
       long at = persist.entries().get(0).index() - firstIndex;
-      entries.subList((int) at, entries.size()).clear();
+      if (at != entries.size()) {
+        entries.subList((int) at, entries.size()).clear();
+      }
       entries.addAll(persist.entries());
     }
     if (persist.hardState() != null) {

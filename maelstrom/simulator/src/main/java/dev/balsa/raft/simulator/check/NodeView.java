@@ -26,13 +26,17 @@ public final class NodeView implements TraceSink {
 
   @Override
   public void on(TraceEvent event) {
-    if (event instanceof TraceEvent.Sent
-        || event instanceof TraceEvent.Received
-        || event instanceof TraceEvent.Ticked
-        || event instanceof TraceEvent.HandedOut) {
-      return;
+    if (!(event instanceof TraceEvent.Received)) {
+      changed |= onProgress(event) || onLog(event) || onRole(event);
     }
-    changed |= onLog(event) || onProgress(event) || onRole(event);
+  }
+
+  /** Whether this is one of the many events that change no view, and at which no checker looks. */
+  public static boolean isRoutine(TraceEvent event) {
+    return event instanceof TraceEvent.Sent
+        || event instanceof TraceEvent.Ticked
+        || event instanceof TraceEvent.HandedOut
+        || event instanceof TraceEvent.Applying;
   }
 
   private boolean onLog(TraceEvent event) {

@@ -7,7 +7,8 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Persist;
-import java.util.TreeMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * A member votes for one candidate in a term, whatever crashes lie between (paper, section 5.2).
@@ -19,7 +20,7 @@ public final class OneVotePerTerm implements Checker {
    * By (term, data directory). Only votes that left the member: another may be forgotten by a
    * crash.
    */
-  private final TreeMap<EntryId, Long> votes = new TreeMap<>();
+  private final Map<EntryId, Long> votes = new LinkedHashMap<>();
 
   public OneVotePerTerm(Verdict verdict) {
     this.verdict = verdict;
