@@ -81,6 +81,11 @@ final class Candidate implements Role {
 
   @Override
   public void onVoteResponse(RequestVoteResponse message) {
+    if (preVote && message.granted() && message.term() == raft.term()) {
+      // It was given for the term that has begun since, and says nothing of the next. To count it
+      // would let a member that nobody supports any more depose the leader.
+      return;
+    }
     if (message.preVote() == preVote) {
       record(message.from(), message.granted() ? Ballot.GRANTED : Ballot.REFUSED);
     }

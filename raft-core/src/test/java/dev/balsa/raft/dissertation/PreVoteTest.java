@@ -41,6 +41,17 @@ class PreVoteTest {
         .allMatch(r -> !r.preVote() && !r.leadershipTransfer());
   }
 
+  /** Else a late answer lets a member that is cut off begin a term, and depose the leader by it. */
+  @Test
+  void section96_aPreVoteForTheTermThatHasBegunDoesNotCountForTheNext() {
+    TestNode node = TestNode.member(1, 3).hardState(4, 0, 0).start().campaign();
+    node.receive(node.peer(2).preVotes(4, true));
+    assertThat(node.term()).isEqualTo(4);
+
+    node.receive(node.peer(2).preVotes(5, true));
+    assertThat(node.term()).isEqualTo(5);
+  }
+
   /** What was granted before is no vote: those who granted must be asked again, for good. */
   @Test
   void section96_aGrantedPreVoteIsNotAVote() {
