@@ -192,7 +192,10 @@ final class LogChanges {
     writes.onPersisted(number, raft.now());
     log.onDurable(writes.durableIndex());
     if (raft.trace() != null) {
-      raft.trace().on(new TraceEvent.Persisted(number, log.durableIndex(), writes.durableState()));
+      raft.trace()
+          .on(
+              new TraceEvent.Persisted(
+                  number, log.durableIndex(), writes.durableState(), log.cachedBytes()));
     }
     raft.role().onDurable();
   }

@@ -285,6 +285,11 @@ public final class RaftLog {
     evict();
   }
 
+  /** How many bytes of entries are in memory. */
+  public long cachedBytes() {
+    return cache.bytes();
+  }
+
   private void evict() {
     while (cache.bytes() > cacheBytes && cache.firstIndex() <= durable) {
       cache.evictFirst();

@@ -96,8 +96,10 @@ public sealed interface TraceEvent {
    * @param number of the Ready
    * @param durableIndex how far the log is durable
    * @param state term, vote and commit that a crash would leave
+   * @param cachedBytes how many bytes of entries are still kept in memory
    */
-  record Persisted(long number, long durableIndex, HardState state) implements TraceEvent {}
+  record Persisted(long number, long durableIndex, HardState state, long cachedBytes)
+      implements TraceEvent {}
 
   /** Entries up to this index were given to the state machine. */
   record Applying(long index) implements TraceEvent {}

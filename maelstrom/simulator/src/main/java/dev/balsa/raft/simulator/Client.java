@@ -100,6 +100,12 @@ final class Client<R> {
     world.scheduler().after(GIVE_UP_NANOS, () -> next(mine, false));
   }
 
+  /** Calls once more, whatever it waits for. */
+  void callBesides(long memberId) {
+    SimulatedMember<R> asked = world.member(memberId);
+    asked.run(() -> callAt(asked, nextQuestion(), succeeded -> {}));
+  }
+
   private void next(long ended, boolean succeeded) {
     if (ended == call) {
       if (!succeeded && chance.oneIn(2)) {
@@ -218,6 +224,7 @@ final class Client<R> {
       Consumer<T> onSuccess,
       Outcome then) {
     world.trace().note("call", member.id(), operation.toString());
+    member.onRequest(future);
     member.onCrash(
         () -> {
           if (!operation.hasEnded()) {

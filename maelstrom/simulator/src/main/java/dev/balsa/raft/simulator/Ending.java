@@ -6,32 +6,36 @@ import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
- * The end of a run, with all faults healed: the cluster must serve again within a bounded time,
- * everybody must come to hold the same, and every operation must have ended as it was said to.
+ * The end of a run. First a quorum is healed, and must serve again within a bounded time without
+ * the others. Then they are, too: everybody must serve, come to hold the same, and every operation
+ * must have ended as it was said to.
  */
 final class Ending<R> {
   /** In how many election timeouts every member must have served a write and a read. */
   private static final int LIVENESS_TIMEOUTS = 20;
 
-  /** In how many after that all must hold the same. */
+  /** How many elections that may take. */
+  private static final int LIVENESS_TERMS = 20;
+
+  /** In how many election timeouts after that all must hold the same. */
   private static final int CONVERGENCE_TIMEOUTS = 20;
 
   private static final long RETRY_NANOS = 20_000_000;
-  private static final long STEP_NANOS = 1_000_000;
+  private static final long STEP_NANOS = Settings.TICK_NANOS;
 
   private final World<R> world;
 
-  /** The longest one; each member draws its own up to it. */
+  /** As it is set; each member draws its own, up to twice as long. */
   private final long electionTimeoutNanos;
 
   Ending(World<R> world) {
     this.world = world;
-    this.electionTimeoutNanos = 2 * world.options().electionTicks() * Settings.TICK_NANOS;
+    this.electionTimeoutNanos = world.options().electionTicks() * Settings.TICK_NANOS;
   }
 
   private Verdict verdict() {
@@ -39,7 +43,12 @@ final class Ending<R> {
   }
 
   void check() {
-    if (world.mustRecover() && !recovers()) {
+    if (verdict().violation() != null) {
+      return;
+    }
+    if (!world.mustRecover()) {
+      world.healAllBut(List.of());
+    } else if (!recovers()) {
       return;
     }
     if (!await(
@@ -54,23 +63,42 @@ final class Ending<R> {
 
   /** Whether everybody serves again, and comes to hold the same. */
   private boolean recovers() {
-    List<Probe> probes = new ArrayList<>();
-    // Those who are no members need not serve; which they are may change yet.
-    world.members().forEach(member -> probes.add(new Probe(member)));
-    probes.forEach(Probe::write);
-    if (!await(
-        LIVENESS_TIMEOUTS * electionTimeoutNanos,
-        () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe()))) {
-      fail(Property.LIVENESS, "not every member served a write and a read. " + picture());
+    Minority<R> minority = new Minority<>(world);
+    minority.leaveBehind();
+    if (!serves("the healed quorum", member -> !minority.contains(member))) {
       return false;
     }
-    probes.forEach(probe -> probe.done = true);
+    minority.heal();
+    if (!serves("the healed cluster", member -> true)) {
+      return false;
+    }
     if (!await(CONVERGENCE_TIMEOUTS * electionTimeoutNanos, this::isQuiet)) {
       fail(Property.CONVERGENCE, "the members do not come to hold the same. " + picture());
       return false;
     }
     compareLogs();
     compareStates();
+    return verdict().violation() == null;
+  }
+
+  /** Whether each of these serves a write and a read soon, and after few elections. */
+  private boolean serves(String who, Predicate<SimulatedMember<R>> isHealed) {
+    long term = world.checkers().terms().highest();
+    // Those who are no members need not serve; which they are may change yet.
+    List<Probe> probes = world.members().stream().filter(isHealed).map(Probe::new).toList();
+    probes.forEach(Probe::write);
+    if (!await(
+        LIVENESS_TIMEOUTS * electionTimeoutNanos,
+        () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe()))) {
+      fail(
+          Property.LIVENESS,
+          "not every member of " + who + " served a write and a read. " + picture());
+    }
+    probes.forEach(probe -> probe.done = true);
+    long elections = world.checkers().terms().highest() - term;
+    if (elections > LIVENESS_TERMS) {
+      fail(Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
+    }
     return verdict().violation() == null;
   }
 

@@ -119,6 +119,9 @@ enum FaultKind {
   VAIN_TRANSFER(soon(), seconds(), (world, chance) -> new VainTransfer<>(world, chance).begin()),
   STALLED_LEADER(soon(), halfMinute(), (world, chance) -> new StalledLeader(world, chance).begin()),
   LONG_PAUSE(soon(), halfMinute(), MemberFaults::leaderPause),
+  FLOOD(soon(), moment(), MemberFaults::flood),
+  IDLE_CONNECTIONS(
+      soon(), halfMinute(), (world, chance) -> new IdleConnections(world, chance).begin()),
   CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
   FULL_MAJORITY(soon(), halfMinute(), (world, chance) -> new FullMajority(world, chance).begin());
 

@@ -8,6 +8,7 @@ import java.util.List;
 /** Harm done to processes, and what people ask of them. */
 final class MemberFaults {
   private static final int MAX_DISK_OPERATIONS = 60;
+  private static final int MAX_FLOOD = 2_000;
   private static final long SHORTEST_RESTART = 20_000_000;
   private static final long LONGEST_RESTART = 1_000_000_000;
   private static final Operation[] PROBE_POINTS = {
@@ -172,6 +173,15 @@ final class MemberFaults {
     }
     long target = chance.oneIn(2) ? 0 : Victims.anybody(world, chance).id();
     leader.run(() -> leader.node().transferLeadership(target));
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member is asked for more at once than it may take. */
+  static Runnable flood(World<?> world, Chance chance) {
+    long member = Victims.often(world, chance).id();
+    for (long calls = chance.logUniform(1, MAX_FLOOD); calls > 0; calls--) {
+      world.clients().get(0).callBesides(member);
+    }
     return Fault.BY_ITSELF;
   }
 

@@ -14,6 +14,7 @@ import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * One run of a member, from a start to a crash: the real host, whose workers turn when the world
@@ -40,6 +41,9 @@ final class MemberRun<R> implements Turns.Member {
   private final Agent snapshots;
   private final List<Turns> turns = new ArrayList<>();
   private final List<Runnable> onCrash = new ArrayList<>();
+
+  /** What clients wait for, and some of what they have got by now. */
+  private final List<CompletableFuture<?>> waiting = new ArrayList<>();
 
   /** Starts it from what the member's disk holds. */
   MemberRun(SimulatedMember<R> member, World<R> world, boolean isFounder) throws IOException {
@@ -90,21 +94,28 @@ final class MemberRun<R> implements Turns.Member {
   }
 
   private void onTrace(TraceEvent event) {
-    if (NodeView.isRoutine(event)) {
+    if (event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut) {
+      // There are many, and nobody looks at them.
+
       return;
     }
     // What another directory remembers, or does not, is bound by no rule.
-    if (!member.disk().isForeign()) {
+    if (!(event instanceof TraceEvent.Sent) && !member.disk().isForeign()) {
       world.marks().on(view, event);
     }
-    if (event instanceof TraceEvent.Committed now) {
-      world.checkers().onCommitted(observed, view, now.index());
-    } else if (event instanceof TraceEvent.Configured now) {
-      world.checkers().onConfigured(observed, view, now.membership());
-    } else if (event instanceof TraceEvent.RoleChanged now && now.role() == RoleType.LEADER) {
+    if (event instanceof TraceEvent.RoleChanged now && now.role() == RoleType.LEADER) {
       world.operator().onElected();
     }
-    view.on(event);
+    world.checkers().onTrace(observed, view, event);
+  }
+
+  /** A client has asked for something, and got this. */
+  void onRequest(CompletableFuture<?> answer) {
+    waiting.add(answer);
+    if (waiting.size() > world.options().inboxCapacity()) {
+      waiting.removeIf(CompletableFuture::isDone);
+      world.checkers().resources().onWaiting(observed, waiting.size());
+    }
   }
 
   SimulatedTransport transport() {

@@ -82,15 +82,19 @@ final class Nemesis {
     }
   }
 
-  /** No more harm, and what was done is made good: everybody runs and hears everybody. */
-  void heal() {
+  /** No more harm, and what was done is made good: everybody runs, but those who are left. */
+  void healAllBut(List<? extends SimulatedMember<?>> left) {
     stopped = true;
-    world.trace().note("heal", 0, 0, "");
+    world.trace().note("heal", 0, "all but " + left.stream().map(SimulatedMember::id).toList());
     List<Runnable> ends = List.copyOf(lasting);
     lasting.clear();
     // First the disks: what a paused member has yet to write would meet a fault that was planned.
     world.members().forEach(member -> member.disk().heal());
     ends.forEach(Runnable::run);
-    List.copyOf(world.members()).forEach(SimulatedMember::heal);
+    for (SimulatedMember<?> member : List.copyOf(world.members())) {
+      if (!left.contains(member)) {
+        member.heal();
+      }
+    }
   }
 }

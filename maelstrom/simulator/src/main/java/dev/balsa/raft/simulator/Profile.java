@@ -125,6 +125,18 @@ public record Profile(String name, String story, int members, Duration duration,
           of("C02", "clocks drift", 5, FaultKind.CLOCK_DRIFT),
           of("T01", "leadership is handed over to the dead", 3, FaultKind.VAIN_TRANSFER),
           of(
+              "T02",
+              "a thousand connect to each member and fall silent",
+              3,
+              FaultKind.IDLE_CONNECTIONS),
+          of(
+              "floods",
+              "clients ask for too much at once, also where nothing gets on",
+              3,
+              FaultKind.FLOOD,
+              FaultKind.ISOLATION,
+              FaultKind.STALLED_DISK),
+          of(
               "hand-overs",
               "leadership is handed over, and members die",
               3,

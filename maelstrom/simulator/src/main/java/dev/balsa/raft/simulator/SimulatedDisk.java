@@ -170,12 +170,33 @@ final class SimulatedDisk {
       world.trace().note("error", member, operation.ordinal(), operation + " " + path);
       throw new IOException("Input/output error at " + operation + " " + path);
     }
+    if (operation == Operation.OPEN || operation == Operation.CREATE) {
+      countOpenFiles();
+    }
     if (operation.isChange()) {
       world.trace().note("io", member, count * 31 + operation.ordinal(), new Io(operation, path));
       if (isOfLog(path)) {
         noteOfLog(operation, path);
       }
     }
+  }
+
+  /** One more is about to be opened. */
+  private void countOpenFiles() {
+    SimulatedMember<?> owner = world.member(member);
+    int sent = owner.isUp() ? owner.transport().snapshotsBeingSent() : 0;
+    world
+        .checkers()
+        .resources()
+        .onOpenFiles(owner.observed(), files.openFiles() + 1 - sent, this::segments);
+  }
+
+  private long segments() {
+    return files.files().stream().filter(SimulatedDisk::isSegment).count();
+  }
+
+  private static boolean isSegment(Path file) {
+    return DIRECTORY.equals(file.getParent()) && file.toString().endsWith(SEGMENT_SUFFIX);
   }
 
   /** Whether it is the log's directory, or lies right in it. */
@@ -257,7 +278,7 @@ final class SimulatedDisk {
       return true;
     }
     for (Path file : files.unsyncedFiles()) {
-      if (DIRECTORY.equals(file.getParent()) && file.toString().endsWith(SEGMENT_SUFFIX)) {
+      if (isSegment(file)) {
         return false;
       }
     }
@@ -405,9 +426,7 @@ final class SimulatedDisk {
    * nothing. Not to be asked of a doubtful disk.
    */
   MemberLog image() {
-    SimulatedFileSystem copy = files.copy();
-    copy.crash(CrashMode.LOSE_ALL, Chance.ofSeed(0));
-    WalConfig config = config(copy);
+    WalConfig config = config(backup());
     try {
       if (!Wal.isFormatted(config)) {
         return null;

@@ -12,6 +12,7 @@ import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * One member: the real host over the real log on a simulated disk, with a clock of its own. It can
@@ -359,6 +360,11 @@ final class SimulatedMember<R> implements SimulatedNetwork.Endpoint {
     world.trace().note("taken away", id, "let in by " + peer);
     stopped = true;
     crashing = true;
+  }
+
+  /** A client has asked for something, and got this. */
+  void onRequest(CompletableFuture<?> answer) {
+    current.onRequest(answer);
   }
 
   /** Tells when this run of the member has crashed. */

@@ -10,7 +10,9 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
+import java.io.IOException;
 import java.util.TreeMap;
 
 /**
@@ -73,6 +75,7 @@ final class SimulatedTransport implements Transport {
   private LogIdentity self;
   private Listener listener;
   private boolean closed;
+  private int snapshotsBeingSent;
 
   SimulatedTransport(World world, SimulatedMember<?> owner) {
     this.world = world;
@@ -259,6 +262,13 @@ final class SimulatedTransport implements Transport {
     return !seen.equals(peer);
   }
 
+  /** Somebody who knows the cluster's id connects, and will send nothing. */
+  void acceptIdle(MemberId stranger) {
+    world.trace.note("idle", id(), stranger.id(), stranger);
+    listener.onHandshake(
+        new Handshake(self.clusterId(), stranger, self.member(), 1, 0, "stranger:7000"));
+  }
+
   private void retryLater(long id, Peer peer) {
     long pause = world.chance.between(peer.pauseNanos / 2, peer.pauseNanos);
     peer.pauseNanos = Math.min(2 * peer.pauseNanos, LONGEST_PAUSE);
@@ -273,6 +283,27 @@ final class SimulatedTransport implements Transport {
   @Override
   public void fetchSnapshot(SnapshotRequest request, SnapshotReceiver receiver) {
     new SnapshotTransfer(world, this, request, receiver).begin();
+  }
+
+  /** Opens a snapshot that a peer asks for; null if it is gone. */
+  SnapshotStore.Source openSnapshot(SnapshotRequest request) throws IOException {
+    SnapshotStore.Source source = listener.openSnapshot(request.group(), request.snapshot());
+    snapshotsBeingSent += source == null ? 0 : 1;
+    return source;
+  }
+
+  /** Nobody reads this one any more. */
+  void closeSnapshot(SnapshotStore.Source source) {
+    snapshotsBeingSent--;
+    try {
+      source.close();
+    } catch (IOException e) {
+      world.trace.note("not closed", id(), e.getMessage());
+    }
+  }
+
+  int snapshotsBeingSent() {
+    return snapshotsBeingSent;
   }
 
   /** Lets this happen later, unless the member is down by then. */

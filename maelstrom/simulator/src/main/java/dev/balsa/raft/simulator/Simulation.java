@@ -193,7 +193,7 @@ public final class Simulation<R> {
     }
     world.begin();
     world.runUntil(duration.toNanos());
-    world.heal();
+
     new Ending<>(world).check();
     return SeedResult.of(seed, world, judge(world));
   }

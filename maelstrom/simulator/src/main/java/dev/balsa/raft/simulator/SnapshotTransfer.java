@@ -61,7 +61,7 @@ final class SnapshotTransfer {
         .run(
             () -> {
               try {
-                source = remote.listener().openSnapshot(request.group(), request.snapshot());
+                source = remote.openSnapshot(request);
               } catch (IOException e) {
                 world.trace().note("no snapshot", remote.id(), e.getMessage());
               }
@@ -69,6 +69,7 @@ final class SnapshotTransfer {
     if (source == null) {
       throw new IOException("the snapshot " + request.snapshot() + " is gone");
     }
+    local.owner().onCrash(this::releaseSource);
     sink = receiver.begin(source.size(), source.digest());
     world
         .trace()
@@ -137,11 +138,18 @@ final class SnapshotTransfer {
   }
 
   private void close() throws IOException {
+    releaseSource();
     if (sink != null) {
       sink.close();
     }
-    if (source != null && remote.owner().isRunning()) {
-      source.close();
+  }
+
+  /** The sender sees the connection end, if it still runs. */
+  private void releaseSource() {
+    SnapshotStore.Source open = source;
+    source = null;
+    if (open != null && world.directory().find(remote.id()) == remote) {
+      remote.later(0, () -> remote.closeSnapshot(open));
     }
   }
 }

@@ -53,7 +53,7 @@ final class World<R> {
   private final Chance chance;
   private final Scheduler scheduler;
   private final Trace trace;
-  private final Checkers checkers = new Checkers();
+  private final Checkers checkers;
   private final Marks marks = new Marks();
   private final SimulatedNetwork network;
   private final SimulatedTransport.World transports;
@@ -100,8 +100,9 @@ final class World<R> {
       addresses.put(id, addressOf(id));
     }
     this.bootstrap = Members.of(addresses);
-    checkers.configurations().begin(bootstrap.membership());
     this.options = Settings.draw(chance);
+    this.checkers = new Checkers(options);
+    checkers.configurations().begin(bootstrap.membership());
     trace.note("settings", 0, options.toString());
     for (int i = 0; i < setup.members; i++) {
       add(true);
@@ -163,10 +164,10 @@ final class World<R> {
     }
   }
 
-  /** No more faults, and no more calls of the clients. */
-  void heal() {
+  /** No more calls of the clients, and no new faults: all but these members are healed. */
+  void healAllBut(List<SimulatedMember<R>> left) {
     open = false;
-    nemesis.heal();
+    nemesis.healAllBut(left);
     network.become(SimulatedNetwork.Conditions.HEALTHY);
   }
 

@@ -43,6 +43,8 @@ class StoriesTest {
     "long-ring, 5",
     "long-flapping, 3",
     "old-mail, 5",
+    "idle-connections, 3",
+    "flood, 3",
     "rolling-kill, 5",
     "paused-majority, 5",
     "killed-forever, 3",

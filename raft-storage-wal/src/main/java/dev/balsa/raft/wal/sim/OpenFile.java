@@ -75,7 +75,10 @@ final class OpenFile implements StorageFile {
   }
 
   @Override
-  public void close() {
-    closed = true;
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      disk.onClosed(generation);
+    }
   }
 }

@@ -55,6 +55,7 @@ public final class SimulatedFileSystem implements FileSystem {
   private final TreeSet<Path> locks = new TreeSet<>();
   private volatile IoObserver observer = NOBODY;
   private long operations;
+  private int openFiles;
 
   /** Files opened in an earlier generation are dead. */
   private volatile long generation;
@@ -83,6 +84,11 @@ public final class SimulatedFileSystem implements FileSystem {
   /** How many I/Os there have been. */
   public synchronized long operations() {
     return operations;
+  }
+
+  /** How many files were opened since the last crash, and not closed. */
+  public synchronized int openFiles() {
+    return openFiles;
   }
 
   /** From now on a single write takes at most this many bytes: a short write. */
@@ -143,6 +149,7 @@ public final class SimulatedFileSystem implements FileSystem {
 
   private void endGeneration() {
     generation++;
+    openFiles = 0;
     locks.clear();
     troubles.forgetMisdirection();
   }
@@ -345,7 +352,7 @@ public final class SimulatedFileSystem implements FileSystem {
       }
       SimulatedFile created = new SimulatedFile();
       change(new NameChange(path.getParent(), null, path, created));
-      return new OpenFile(this, path, created, true, generation);
+      return opened(path, created, true);
     }
   }
 
@@ -363,8 +370,18 @@ public final class SimulatedFileSystem implements FileSystem {
     Path path = normal(file);
     before(Operation.OPEN, path);
     synchronized (this) {
-      return new OpenFile(this, path, found(path), writable, generation);
+      return opened(path, found(path), writable);
     }
+  }
+
+  private OpenFile opened(Path path, SimulatedFile file, boolean writable) {
+    openFiles++;
+    return new OpenFile(this, path, file, writable, generation);
+  }
+
+  /** A file that was opened in this generation is closed. */
+  synchronized void onClosed(long opened) {
+    openFiles -= isCurrent(opened) ? 1 : 0;
   }
 
   private SimulatedFile found(Path path) throws FileNotFoundException {

@@ -2,8 +2,12 @@
 package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.ReadState;
+import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.trace.TraceEvent;
 
 /**
  * Watches the world for one property. Each method is called right after what it tells of, and costs
@@ -26,6 +30,30 @@ public interface Checker {
    * @param before the core as it was
    */
   default void onConfigured(Observed member, NodeView before, Membership next) {}
+
+  /** The member's core has been started. */
+  default void onStarted(Observed member) {}
+
+  /** The member's core takes this message; {@code before} knows nothing of it yet. */
+  default void onReceived(Observed member, NodeView before, Message message) {}
+
+  /** The member's core decides to say this. It leaves later, or never: see {@link #onSend}. */
+  default void onSaid(Observed member, NodeView view, Message message) {}
+
+  /** The member's core has another role, term, vote or leader than {@code before}. */
+  default void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {}
+
+  /** The member's core appends this to its log in memory. */
+  default void onAppended(Observed member, NodeView before, Entry entry) {}
+
+  /** The member's core has heard that writes are done. */
+  default void onPersisted(Observed member, NodeView before, TraceEvent.Persisted now) {}
+
+  /** The member's core has taken a read of its own clients. */
+  default void onReadAsked(Observed member, NodeView view, RequestId request) {}
+
+  /** The member's core has answered such a read, or refused it. */
+  default void onReadEnded(Observed member, NodeView view, ReadState read) {}
 
   /** The member is about to write this; {@link Observed#submitted} does not hold it yet. */
   default void onWrite(Observed member, Persist persist) {}

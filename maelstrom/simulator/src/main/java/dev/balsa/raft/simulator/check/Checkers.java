@@ -2,8 +2,13 @@
 package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.ReadState;
+import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.trace.TraceEvent;
 
 /**
  * All checkers of one run. Each is told by name of what it looks at, always in the same order: a
@@ -22,6 +27,16 @@ public final class Checkers implements Checker {
   private final LeaderCompleteness leaders = new LeaderCompleteness(verdict, committed);
   private final OneVotePerTerm votes = new OneVotePerTerm(verdict);
   private final Monotonicity monotonicity = new Monotonicity(verdict);
+  private final Candidacy candidacy = new Candidacy(verdict);
+  private final ReadConfirmation reads = new ReadConfirmation(verdict);
+  private final BoundedTerms terms;
+  private final BoundedResources resources;
+
+  /** For members that are set so. */
+  public Checkers(NodeOptions options) {
+    this.terms = new BoundedTerms(verdict, options.preVote());
+    this.resources = new BoundedResources(verdict, options);
+  }
 
   public Verdict verdict() {
     return verdict;
@@ -49,6 +64,93 @@ public final class Checkers implements Checker {
 
   public Operations operations() {
     return operations;
+  }
+
+  public BoundedTerms terms() {
+    return terms;
+  }
+
+  public BoundedResources resources() {
+    return resources;
+  }
+
+  /** The member's core does this: tells whom it concerns, and then brings the view up to date. */
+  public void onTrace(Observed member, NodeView view, TraceEvent event) {
+    if (event instanceof TraceEvent.Sent sent) {
+      onSaid(member, view, sent.message());
+    } else if (event instanceof TraceEvent.Received received) {
+      onReceived(member, view, received.message());
+    } else {
+      onChange(member, view, event);
+      view.on(event);
+    }
+  }
+
+  private void onChange(Observed member, NodeView before, TraceEvent event) {
+    if (event instanceof TraceEvent.Committed now) {
+      onCommitted(member, before, now.index());
+    } else if (event instanceof TraceEvent.Appended now) {
+      onAppended(member, before, now.entry());
+    } else if (event instanceof TraceEvent.Persisted now) {
+      onPersisted(member, before, now);
+    } else if (event instanceof TraceEvent.RoleChanged now) {
+      onRoleChanged(member, before, now);
+    } else if (event instanceof TraceEvent.Configured now) {
+      onConfigured(member, before, now.membership());
+    } else if (event instanceof TraceEvent.ReadAsked now && now.refusal() == null) {
+      onReadAsked(member, before, now.request());
+    } else if (event instanceof TraceEvent.ReadEnded now) {
+      onReadEnded(member, before, now.state());
+    } else if (event instanceof TraceEvent.Started) {
+      onStarted(member);
+    }
+  }
+
+  @Override
+  public void onStarted(Observed member) {
+    terms.onStarted(member);
+  }
+
+  @Override
+  public void onReceived(Observed member, NodeView before, Message message) {
+    terms.onReceived(member, before, message);
+    candidacy.onReceived(member, before, message);
+    reads.onReceived(member, before, message);
+  }
+
+  @Override
+  public void onSaid(Observed member, NodeView view, Message message) {
+    candidacy.onSaid(member, view, message);
+    reads.onSaid(member, view, message);
+    resources.onSaid(member, view, message);
+  }
+
+  @Override
+  public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
+    terms.onRoleChanged(member, before, now);
+    candidacy.onRoleChanged(member, before, now);
+    reads.onRoleChanged(member, before, now);
+    resources.onRoleChanged(member, before, now);
+  }
+
+  @Override
+  public void onAppended(Observed member, NodeView before, Entry entry) {
+    resources.onAppended(member, before, entry);
+  }
+
+  @Override
+  public void onPersisted(Observed member, NodeView before, TraceEvent.Persisted now) {
+    resources.onPersisted(member, before, now);
+  }
+
+  @Override
+  public void onReadAsked(Observed member, NodeView view, RequestId request) {
+    reads.onReadAsked(member, view, request);
+  }
+
+  @Override
+  public void onReadEnded(Observed member, NodeView view, ReadState read) {
+    reads.onReadEnded(member, view, read);
   }
 
   @Override

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.trace.TraceSink;
+import java.util.ArrayDeque;
 
 /**
  * One run of a member's core, as its trace tells it. Kept from event to event, so that a checker
@@ -21,33 +23,33 @@ public final class NodeView implements TraceSink {
   private long commit;
   private long applied;
   private Membership membership = Membership.NONE;
+
+  /** The first entry of each run of equal terms, ascending; or what stands for those before. */
+  private final ArrayDeque<EntryId> termRuns = new ArrayDeque<>();
+
   private boolean committedInTerm;
   private boolean changed;
 
   @Override
   public void on(TraceEvent event) {
-    if (!(event instanceof TraceEvent.Received)) {
-      changed |= onProgress(event) || onLog(event) || onRole(event);
-    }
-  }
-
-  /** Whether this is one of the many events that change no view, and at which no checker looks. */
-  public static boolean isRoutine(TraceEvent event) {
-    return event instanceof TraceEvent.Sent
-        || event instanceof TraceEvent.Ticked
-        || event instanceof TraceEvent.HandedOut
-        || event instanceof TraceEvent.Applying;
+    changed |= onProgress(event) || onLog(event) || onRole(event);
   }
 
   private boolean onLog(TraceEvent event) {
     if (event instanceof TraceEvent.Appended appended) {
       lastIndex = appended.entry().index();
+      if (lastId().term() != appended.entry().term()) {
+        termRuns.add(appended.entry().id());
+      }
     } else if (event instanceof TraceEvent.Truncated truncated) {
       lastIndex = truncated.fromIndex() - 1;
+      termRuns.removeIf(run -> run.index() > lastIndex);
       durableIndex = Math.min(durableIndex, lastIndex);
     } else if (event instanceof TraceEvent.Reset reset) {
       durableIndex = Math.min(durableIndex, commit);
       lastIndex = reset.snapshot().index();
+      termRuns.clear();
+      termRuns.add(reset.snapshot().id());
       firstIndex = lastIndex + 1;
       commit = Math.max(commit, lastIndex);
     } else if (event instanceof TraceEvent.Compacted compacted) {
@@ -96,6 +98,12 @@ public final class NodeView implements TraceSink {
     applied = started.applied();
     firstIndex = started.firstIndex();
     lastIndex = started.lastIndex();
+    termRuns.add(started.snapshot().id());
+    for (EntryId run : started.termRuns()) {
+      if (run.index() > started.snapshot().index()) {
+        termRuns.add(run);
+      }
+    }
     durableIndex = lastIndex;
     membership = started.membership();
   }
@@ -135,6 +143,11 @@ public final class NodeView implements TraceSink {
 
   public long lastIndex() {
     return lastIndex;
+  }
+
+  /** The last entry of the log in memory. */
+  public EntryId lastId() {
+    return new EntryId(termRuns.isEmpty() ? 0 : termRuns.getLast().term(), lastIndex);
   }
 
   public long durableIndex() {

@@ -26,7 +26,15 @@ public enum Property {
   MODEL("Model"),
   /** Each proposal ends, once, and in the way that it was said to. */
   OUTCOMES("Outcomes"),
-  /** Once all faults are healed the cluster serves again within a bounded time. */
+  /** A leader answers a read only when a quorum has followed it since the read began. */
+  READ_CONFIRMATION("Read Confirmation"),
+  /** Only who may win is encouraged to stand. */
+  CANDIDACY("Candidacy"),
+  /** Terms are not used up by elections that nobody can win. */
+  BOUNDED_TERMS("Bounded Terms"),
+  /** Queues, memory and open files stay within their bounds. */
+  BOUNDED_RESOURCES("Bounded Resources"),
+  /** Once a quorum is healed it serves again within a bounded time, whatever ails the others. */
   LIVENESS("Liveness"),
   /** Once all faults are healed every member comes to hold the same. */
   CONVERGENCE("Convergence"),

@@ -17,6 +17,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +29,7 @@ class CheckersTest {
       SnapshotMetadata.bootstrap(
           Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b"), Member.of(3, "c"))));
 
-  private final Checkers checkers = new Checkers();
+  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS);
   private final Observed one = started(1);
   private final Observed two = started(2);
 

@@ -15,6 +15,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class ConfigurationsTest {
   private static final Membership FIRST = voters(1, 2, 3);
 
-  private final Checkers checkers = new Checkers();
+  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS);
   private final Observed[] members = {started(1), started(2), started(3)};
 
   ConfigurationsTest() {

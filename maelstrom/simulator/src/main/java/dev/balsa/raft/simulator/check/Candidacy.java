@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.check;
+
+import dev.balsa.raft.message.AppendEntriesResponse;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.TimeoutNow;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.trace.TraceEvent;
+
+/**
+ * Only who may win stands, or is encouraged to: a voter (dissertation, section 4.2) whose log is up
+ * to date (paper, section 5.4.1; dissertation, sections 3.10 and 9.6). Anybody else does harm only
+ * now and then, by deposing a leader; so the rule is watched, and not what comes of breaking it.
+ */
+public final class Candidacy implements Checker {
+  private final Verdict verdict;
+
+  /** By member: the request that it has heard last, which it answers at once or never. */
+  private final PerMember<RequestVote> asked = new PerMember<>();
+
+  /** By member: how far each peer has acknowledged its log, by id, since it was elected. */
+  private final PerMember<long[]> acknowledged = new PerMember<>();
+
+  Candidacy(Verdict verdict) {
+    this.verdict = verdict;
+  }
+
+  @Override
+  public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
+    Membership inForce = before.membership();
+    if (now.role() == RoleType.LEADER) {
+      acknowledged.put(member, new long[(int) Observed.MAX_MEMBERS]);
+    }
+    // Who has stood may hear of the commit with the very votes that elect it.
+    boolean begins = before.role() == RoleType.FOLLOWER && now.role() != RoleType.FOLLOWER;
+    if (begins && !inForce.isVoter(member.id()) && inForce.id().index() <= before.commit()) {
+      verdict.violated(Property.CANDIDACY, member + " stands, and knows that it is no voter");
+    }
+  }
+
+  @Override
+  public void onReceived(Observed member, NodeView before, Message message) {
+    if (message instanceof RequestVote request) {
+      asked.put(member, request);
+    } else if (message instanceof AppendEntriesResponse answer
+        && before.isLeader()
+        && answer.term() == before.term()
+        && !answer.rejected()) {
+      long[] indexes = acknowledged.get(member);
+      int peer = (int) answer.from();
+      indexes[peer] = Math.max(indexes[peer], answer.index());
+    }
+  }
+
+  @Override
+  public void onSaid(Observed member, NodeView view, Message message) {
+    if (message instanceof RequestVoteResponse vote && vote.granted()) {
+      requireUpToDate(member, view.lastId(), asked.get(member).lastLog());
+    } else if (message instanceof TimeoutNow order) {
+      requireHeir(member, view, order.to());
+    }
+  }
+
+  /** Spelled out, apart from the comparison that the core goes by. */
+  private void requireUpToDate(Observed member, EntryId own, EntryId other) {
+    if (other.term() < own.term() || other.term() == own.term() && other.index() < own.index()) {
+      verdict.violated(
+          Property.CANDIDACY,
+          member + " holds " + own + " and supports a log that ends at " + other);
+    }
+  }
+
+  private void requireHeir(Observed leader, NodeView view, long heir) {
+    if (!view.membership().voters().contains(heir)) {
+      verdict.violated(
+          Property.CANDIDACY, leader + " hands over to " + heir + ", which is no voter");
+    } else if (acknowledged.get(leader)[(int) heir] < view.lastIndex()) {
+      verdict.violated(
+          Property.CANDIDACY,
+          leader + " hands over to " + heir + ", which may lack " + view.lastId());
+    }
+  }
+}
