@@ -368,7 +368,9 @@ final class GroupLoop<R> extends TickWheel.Timer {
     clients.tellEndings();
     if (now != null || isStatusOld || isStatusAsked) {
       isStatusOld = false;
-      isStatusAsked = false;
+      if (isStatusAsked) {
+        isStatusAsked = false;
+      }
       status = raw.status();
       onStatus();
     }

@@ -31,6 +31,9 @@ final class SelfWatch {
   private final int patienceTicks;
   private boolean wasMember;
 
+  /** The configuration that was in force at the last look, if it names this member; else null. */
+  private Membership naming;
+
   /** How far the group is committed, as far as a leader has told. */
   private long toldCommit;
 
@@ -83,7 +86,11 @@ final class SelfWatch {
       toldCommit = Math.max(toldCommit, status.hardState().commit());
     }
     Membership membership = status.membership();
-    if (isNamed(membership)) {
+    if (membership == naming) {
+      return false;
+    }
+    naming = isNamed(membership) ? membership : null;
+    if (naming != null) {
       wasMember = true;
       isRemoved = false;
       patientUntil = Long.MAX_VALUE;

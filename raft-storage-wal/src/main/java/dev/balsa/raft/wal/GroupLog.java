@@ -10,7 +10,9 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /**
  * What the log knows of one group without reading: its state, and where its entries are. Writing
@@ -48,7 +50,6 @@ final class GroupLog {
     hardState = state.hardState();
     first = state.firstIndex();
     last = state.last();
-    // Not by require: this is asked for each group that is opened, and its text made each time.
     if (first < 1
         || first > last.index() + 1
         || first > snapshot.index() + 1
@@ -65,9 +66,9 @@ final class GroupLog {
         new GroupState(HardState.EMPTY, snapshot, snapshot.index() + 1, snapshot.id()), usage);
   }
 
-  private static void require(boolean holds, String problem) {
+  private static void require(boolean holds, Supplier<String> problem) {
     if (!holds) {
-      throw new IllegalStateException(problem);
+      throw new IllegalStateException(problem.get());
     }
   }
 
@@ -110,7 +111,7 @@ final class GroupLog {
   void reset(SnapshotMetadata installed) {
     require(
         installed.index() > snapshot.index(),
-        "snapshot " + installed.id() + " installed over " + snapshot.id());
+        () -> "snapshot " + installed.id() + " installed over " + snapshot.id());
     snapshot = installed;
     first = installed.index() + 1;
     last = installed.id();
@@ -123,7 +124,7 @@ final class GroupLog {
   EntryId truncationTo(long newLast) {
     require(
         newLast < last.index() && newLast >= snapshot.index() && newLast >= first - 1,
-        "a cut after " + newLast + " of a log from " + first + " to " + last);
+        () -> "a cut after " + newLast + " of a log from " + first + " to " + last);
     return new EntryId(termOf(newLast), newLast);
   }
 
@@ -133,7 +134,6 @@ final class GroupLog {
 
   /** The log ends with {@code newLast} from now on. */
   void truncate(EntryId newLast) {
-    // Not by require, as in append.
     if (newLast.index() >= last.index()
         || newLast.index() < snapshot.index()
         || newLast.index() < first - 1) {
@@ -171,7 +171,6 @@ final class GroupLog {
   }
 
   private void appendId(EntryId id) {
-    // Not by require: this is asked for every entry, and its text would be made each time.
     if (id.index() != last.index() + 1 || id.term() < last.term()) {
       throw new IllegalStateException("entry " + id + " after " + last);
     }
@@ -186,11 +185,11 @@ final class GroupLog {
   void move(EntryId id, long position, int length, int crc) {
     require(
         id.index() >= first && id.index() <= last.index(),
-        "entry " + id + " moved in a log from " + first + " to " + last);
+        () -> "entry " + id + " moved in a log from " + first + " to " + last);
     if (index.isLocated(id.index())) {
       require(
           termOf(id.index()) == id.term() && index.isOf(id.index(), length, crc),
-          "entry " + id + " moved, and was another before");
+          () -> "entry " + id + " moved, and was another before");
     } else {
       runs.insert(id, last);
     }
@@ -215,10 +214,11 @@ final class GroupLog {
   void compact(SnapshotMetadata newSnapshot, long newFirst) {
     require(
         newSnapshot.index() >= snapshot.index() && newSnapshot.index() <= last.index(),
-        "snapshot " + newSnapshot.id() + " of a log from " + snapshot.id() + " to " + last);
+        () -> "snapshot " + newSnapshot.id() + " of a log from " + snapshot.id() + " to " + last);
     require(
         newFirst >= first && newFirst <= newSnapshot.index() + 1,
-        "first index " + newFirst + " after " + first + ", with snapshot " + newSnapshot.id());
+        () ->
+            "first index " + newFirst + " after " + first + ", with snapshot " + newSnapshot.id());
     snapshot = newSnapshot;
     first = newFirst;
     index.dropBelow(newFirst);
@@ -310,12 +310,17 @@ final class GroupLog {
 
   private List<Place> places(long from, int count) {
     List<Place> places = new ArrayList<>(count);
+    Map.Entry<Long, Entry> notCommand = notCommands.ceilingEntry(from);
     for (long at = from; at < from + count; at++) {
-      Entry notCommand = notCommands.get(at);
+      EntryType type = EntryType.NORMAL;
+      if (notCommand != null && notCommand.getKey() == at) {
+        type = notCommand.getValue().type();
+        notCommand = notCommands.higherEntry(at);
+      }
       places.add(
           new Place(
               new EntryId(termOf(at), at),
-              notCommand == null ? EntryType.NORMAL : notCommand.type(),
+              type,
               index.position(at),
               index.length(at),
               index.crc(at)));

@@ -85,24 +85,26 @@ public final class WalConfig {
     spareSegments = draft.spareSegments;
     diskFactor = draft.diskFactor;
     diskSegments = draft.diskSegments;
-    require(
-        isSector(sectorBytes),
-        "sectorBytes is a power of two from 512 to 65536, not " + sectorBytes);
-    require(segmentBytes >= 8192, "segmentBytes is at least 8192, not " + segmentBytes);
+    require(isSector(sectorBytes), "sectorBytes is a power of two from 512 to 65536", sectorBytes);
+    require(segmentBytes >= 8192, "segmentBytes is at least 8192", segmentBytes);
     require(
         maxEntryBytes >= 1024 && maxEntryBytes <= 512 << 20,
-        "maxEntryBytes is from 1 KiB to 512 MiB, not " + maxEntryBytes);
+        "maxEntryBytes is from 1 KiB to 512 MiB",
+        maxEntryBytes);
     require(
         batchBytes >= 1024 && batchBytes <= 512 << 20,
-        "batchBytes is from 1 KiB to 512 MiB, not " + batchBytes);
+        "batchBytes is from 1 KiB to 512 MiB",
+        batchBytes);
     require(
         snapshotChunkBytes >= 512 && snapshotChunkBytes <= 16 << 20,
-        "snapshotChunkBytes is from 512 B to 16 MiB, not " + snapshotChunkBytes);
+        "snapshotChunkBytes is from 512 B to 16 MiB",
+        snapshotChunkBytes);
     require(
         spareSegments >= 1 && spareSegments <= 1024,
-        "spareSegments is from 1 to 1024, not " + spareSegments);
-    require(diskFactor >= 2, "diskFactor is at least 2, not " + diskFactor);
-    require(diskSegments >= 4, "diskSegments is at least 4, not " + diskSegments);
+        "spareSegments is from 1 to 1024",
+        spareSegments);
+    require(diskFactor >= 2, "diskFactor is at least 2", diskFactor);
+    require(diskSegments >= 4, "diskSegments is at least 4", diskSegments);
   }
 
   private WalConfig with(Consumer<Draft> change) {
@@ -123,6 +125,12 @@ public final class WalConfig {
 
   static boolean isSector(int bytes) {
     return bytes >= 512 && bytes <= 65_536 && Integer.bitCount(bytes) == 1;
+  }
+
+  private static void require(boolean holds, String rule, int given) {
+    if (!holds) {
+      throw new IllegalArgumentException(rule + ", not " + given);
+    }
   }
 
   private static void require(boolean holds, String problem) {

@@ -54,6 +54,9 @@ public final class ProtobufMessageCodec implements MessageCodec {
     Wire.Envelope head = head(group, message);
 
     int payloads = payloadCount(message);
+    if (payloads == 0) {
+      return List.of(ByteBuffer.wrap(withPrefix(head)));
+    }
     List<ByteBuffer> buffers = new ArrayList<>(1 + payloads);
     buffers.add(ByteBuffer.wrap(withPrefix(head)));
     for (int i = 0; i < payloads; i++) {

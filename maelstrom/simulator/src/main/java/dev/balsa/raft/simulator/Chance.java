@@ -51,17 +51,17 @@ public final class Chance implements RandomGenerator {
 
   /** A number from 0 to {@code bound - 1}; {@code bound} is at least 1. */
   public int below(int bound) {
-    return (int) Long.remainderUnsigned(nextLong(), bound);
+    return (int) scaled(bound);
   }
 
   /** A number from {@code low} to {@code high}, both included. */
   public long between(long low, long high) {
-    return low + Long.remainderUnsigned(nextLong(), high - low + 1);
+    return low + scaled(high - low + 1);
   }
 
   /** True once in {@code n} draws on average; never if {@code n} is 0. */
   public boolean oneIn(long n) {
-    return n > 0 && Long.remainderUnsigned(nextLong(), n) == 0;
+    return n > 0 && scaled(n) == 0;
   }
 
   /**
@@ -75,6 +75,18 @@ public final class Chance implements RandomGenerator {
     long floor = Math.max(low, 1L << (bits - 1));
     long ceiling = Math.min(high, (1L << bits) - 1);
     return between(floor, ceiling);
+  }
+
+  /**
+   * The next number as a fraction of {@code bound}, both unsigned: a division costs many times
+   * that.
+   */
+  private long scaled(long bound) {
+    if (bound == 0) {
+      throw new IllegalArgumentException("there is no number to choose from");
+    }
+    long draw = nextLong();
+    return Math.multiplyHigh(draw, bound) + (draw >> 63 & bound) + (bound >> 63 & draw);
   }
 
   static long mix(long z) {

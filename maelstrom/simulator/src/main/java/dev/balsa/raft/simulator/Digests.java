@@ -23,10 +23,11 @@ final class Digests {
     for (; at + Long.BYTES <= bytes.length; at += Long.BYTES) {
       digest = Chance.mix(digest ^ (long) LONGS.get(bytes, at));
     }
+    long rest = 0;
     for (; at < bytes.length; at++) {
-      digest = Chance.mix(digest ^ bytes[at]);
+      rest = rest << Byte.SIZE | bytes[at] & 0xff;
     }
-    return digest;
+    return Chance.mix(digest ^ rest);
   }
 
   /** The digest of what a snapshot of this state writes. */

@@ -31,6 +31,10 @@ final class Frame {
     for (int i = 0; i < buffers.size(); i++) {
       length += buffers.get(i).remaining();
     }
+    ByteBuffer first = buffers.get(0);
+    if (buffers.size() == 1 && first.hasArray() && first.array().length == length) {
+      return new Frame(from, to, first.array());
+    }
     byte[] bytes = new byte[length];
     int at = 0;
     for (int i = 0; i < buffers.size(); i++) {

@@ -192,11 +192,15 @@ final class SimulatedDisk {
   }
 
   private long segments() {
-    return files.files().stream().filter(SimulatedDisk::isSegment).count();
+    long count = 0;
+    for (Path file : files.files()) {
+      count += isSegment(file) ? 1 : 0;
+    }
+    return count;
   }
 
   private static boolean isSegment(Path file) {
-    return DIRECTORY.equals(file.getParent()) && file.toString().endsWith(SEGMENT_SUFFIX);
+    return file.toString().endsWith(SEGMENT_SUFFIX);
   }
 
   /** Whether it is the log's directory, or lies right in it. */

@@ -69,7 +69,8 @@ public final class CommittedLog implements Checker {
     if (before != null && known <= before) {
       return;
     }
-    for (long index = before == null ? 1 : before + 1; index <= known; index++) {
+    long first = Math.max(member.acknowledged().firstIndex(), before == null ? 1 : before + 1);
+    for (long index = first; index <= known; index++) {
       compare(member, index);
     }
     compared.put(member, known);
