@@ -19,10 +19,25 @@ final class AccountCommands {
       Comparator.comparing(Permission::getKey, ByteString.unsignedLexicographicalComparator())
           .thenComparing(Permission::getRangeEnd, ByteString.unsignedLexicographicalComparator());
 
+  /** The other half is for members and alarms. */
+  private static final int MAX_BYTES = MachineSnapshot.MAX_NOTES_BYTES / 2;
+
   private AccountCommands() {}
 
   /** What the accounts become. */
   static Accounts apply(AccountChange change, Accounts accounts) throws RequestException {
+    Accounts changed = change(change, accounts);
+    // These two add a few bytes once, and nobody could log in without them.
+    if (!change.hasEnabled() && !change.hasTokenKey()) {
+      int bytes = changed.notes().getSerializedSize();
+      if (bytes > MAX_BYTES && bytes > accounts.notes().getSerializedSize()) {
+        throw new RequestException(KvError.ACCOUNTS_TOO_LARGE);
+      }
+    }
+    return changed;
+  }
+
+  private static Accounts change(AccountChange change, Accounts accounts) throws RequestException {
     return switch (change.getChangeCase()) {
       case ENABLED -> enable(change.getEnabled(), accounts);
       case TOKEN_KEY ->

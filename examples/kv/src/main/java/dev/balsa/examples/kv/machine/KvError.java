@@ -62,6 +62,8 @@ public enum KvError {
   PERMISSION_DENIED(Status.Code.PERMISSION_DENIED, "permission denied"),
 
   // What etcd has no words for.
+  ACCOUNTS_TOO_LARGE(
+      Status.Code.RESOURCE_EXHAUSTED, "users and roles take too much space; delete some"),
   TRANSFERRING(Status.Code.UNAVAILABLE, "leadership is being handed over"),
   NO_COMMIT_IN_TERM(Status.Code.UNAVAILABLE, "the leader has committed nothing in its term yet"),
   CHANGE_PENDING(Status.Code.UNAVAILABLE, "another change of the members is under way"),

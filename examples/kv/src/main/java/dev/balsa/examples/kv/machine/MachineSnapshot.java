@@ -23,13 +23,21 @@ import java.util.zip.CheckedOutputStream;
 public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
     implements StateMachine.Snapshot {
   /** The version of the format. */
-  public static final int FORMAT = 3;
+  public static final int FORMAT = 4;
 
-  /** Begins every snapshot: "BKV" and the version. */
+  /** Begins a snapshot: "BKV" and the version. */
   private static final int MAGIC = 0x424b5600 | FORMAT;
 
+  /**
+   * Begins one without accounts. A program that knows only this version must refuse the others: it
+   * would pass over the accounts, and serve everybody.
+   */
+  private static final int MAGIC_WITHOUT_ACCOUNTS = 0x424b5603;
+
   private static final int BUFFER_BYTES = 1 << 16;
-  private static final int MAX_NOTES_BYTES = 1 << 24;
+
+  /** Larger notes are not read back. */
+  static final int MAX_NOTES_BYTES = 1 << 24;
 
   /**
    * The same store for another cluster: without a word of this one's members, and with leases that
@@ -50,7 +58,7 @@ public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
   @Override
   public void writeTo(OutputStream out) throws IOException {
     DataOutputStream data = new DataOutputStream(new BufferedOutputStream(out, BUFFER_BYTES));
-    data.writeInt(MAGIC);
+    data.writeInt(notes.hasAccounts() ? MAGIC : MAGIC_WITHOUT_ACCOUNTS);
     data.writeInt(notes.getSerializedSize());
     notes.writeTo(data);
     contents.writeTo(data);
@@ -98,7 +106,7 @@ public record MachineSnapshot(ClusterNotes notes, StoreSnapshot contents)
    */
   static ClusterNotes readNotes(DataInputStream in) throws IOException {
     int magic = in.readInt();
-    if (magic != MAGIC) {
+    if (magic != MAGIC && magic != MAGIC_WITHOUT_ACCOUNTS) {
       throw new IOException(
           "not a snapshot of this version of the key-value service: it begins with "
               + Integer.toHexString(magic));

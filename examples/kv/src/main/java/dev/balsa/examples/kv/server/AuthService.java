@@ -355,7 +355,15 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       StreamObserver<AuthRoleGrantPermissionResponse> client) {
     PermissionOfRole.Builder grant = PermissionOfRole.newBuilder().setRole(request.getName());
     if (request.hasPerm()) {
-      grant.setPermission(request.getPerm());
+      // Field by field. Unknown ones may be nested as deep as a parser goes, and would lie deeper
+      // in
+      // the command and in snapshots: no member could read those.
+      Permission asked = request.getPerm();
+      grant.setPermission(
+          Permission.newBuilder()
+              .setPermTypeValue(asked.getPermTypeValue())
+              .setKey(asked.getKey())
+              .setRangeEnd(asked.getRangeEnd()));
     }
     change(
         AccountChange.newBuilder().setGrantPermission(grant),

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.server;
+
+import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
+import static dev.balsa.examples.kv.server.ServiceFixture.putRequest;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.balsa.examples.kv.auth.Caller;
+import dev.balsa.examples.kv.machine.Command;
+import dev.balsa.examples.kv.machine.Result;
+import dev.balsa.examples.kv.proto.Account;
+import dev.balsa.examples.kv.proto.AccountChange;
+import dev.balsa.examples.kv.proto.AlarmRequest;
+import dev.balsa.examples.kv.proto.AuthRoleAddRequest;
+import dev.balsa.examples.kv.proto.AuthRoleGrantPermissionRequest;
+import dev.balsa.examples.kv.proto.CompactionRequest;
+import dev.balsa.examples.kv.proto.DeleteRangeRequest;
+import dev.balsa.examples.kv.proto.LeaseGrantRequest;
+import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
+import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
+import dev.balsa.examples.kv.proto.Permission;
+import dev.balsa.examples.kv.proto.PutRequest;
+import dev.balsa.examples.kv.proto.RequestOp;
+import dev.balsa.examples.kv.proto.TxnRequest;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Callers who are hostile, early or late. Users have no passwords here, which take long to hash.
+ */
+@Timeout(60)
+class RightsTest {
+  private final ServiceFixture member = new ServiceFixture();
+
+  @AfterEach
+  void close() {
+    member.close();
+  }
+
+  private void change(AccountChange.Builder change) {
+    Account root = member.machine.accounts().user("root");
+    Caller caller = root == null ? null : new Caller("root", root.getSince());
+    assertThat(member.replica.propose(Command.by(caller, Command.of(change.build()))).join())
+        .isInstanceOf(Result.Done.class);
+  }
+
+  private byte[] snapshot() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    member.machine.snapshot().writeTo(out);
+    return out.toByteArray();
+  }
+
+  private void restore(byte[] snapshot) throws IOException {
+    member.machine.restore(new ByteArrayInputStream(snapshot));
+  }
+
+  /** Groups of the unknown field 15, one within the other. */
+  private static ByteString nested(int depth) {
+    return bytes("{".repeat(depth) + "|".repeat(depth));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {96, 97, 98, 99, 100})
+  void whatIsUnknownOfAPermissionIsNotKept(int depth) throws IOException {
+    change(AccountChange.newBuilder().setAddRole("keys"));
+    Permission known = Permission.newBuilder().setKey(bytes("a")).build();
+    member.auth.roleGrantPermission(
+        AuthRoleGrantPermissionRequest.newBuilder()
+            .setName("keys")
+            .setPerm(known.toBuilder().mergeFrom(nested(depth)))
+            .build());
+    restore(snapshot());
+    assertThat(member.machine.accounts().role("keys").getKeyPermissionList())
+        .containsExactly(known);
+  }
+
+  @Test
+  void otherRequestsAreAppliedAsDeepAsTheyCanBeReceived() throws IOException {
+    assertThatThrownBy(() -> PutRequest.parseFrom(nested(101)))
+        .isInstanceOf(InvalidProtocolBufferException.class);
+    ByteString deep = nested(100);
+    RequestOp.Builder put =
+        RequestOp.newBuilder().setRequestPut(putRequest("a", "2").mergeFrom(nested(98)));
+    for (byte[] command :
+        List.of(
+            Command.of(putRequest("a", "1").mergeFrom(deep).build()),
+            Command.of(TxnRequest.newBuilder().addSuccess(put).mergeFrom(deep).build()),
+            Command.of(DeleteRangeRequest.newBuilder().setKey(bytes("a")).mergeFrom(deep).build()),
+            Command.of(CompactionRequest.newBuilder().setRevision(2).mergeFrom(deep).build()),
+            Command.of(LeaseGrantRequest.newBuilder().setID(1).setTTL(9).mergeFrom(deep).build()),
+            Command.of(LeaseKeepAliveRequest.newBuilder().setID(1).mergeFrom(deep).build()),
+            Command.of(LeaseRevokeRequest.newBuilder().setID(1).mergeFrom(deep).build()),
+            Command.of(AlarmRequest.newBuilder().setActionValue(1).mergeFrom(deep).build()))) {
+      assertThat(member.replica.propose(Command.by(new Caller("alice", 1), command)).join())
+          .isNotInstanceOf(Result.Failure.class);
+      restore(snapshot());
+    }
+  }
+
+  @Test
+  void accountsDoNotOutgrowASnapshot() throws IOException {
+    String name = "x".repeat(2_000_000);
+    for (int i = 0; i < 4; i++) {
+      change(AccountChange.newBuilder().setAddRole(name + i));
+    }
+    AuthRoleAddRequest more = AuthRoleAddRequest.newBuilder().setName(name).build();
+    assertThatThrownBy(() -> member.auth.roleAdd(more)).hasMessageContaining("too much space");
+    restore(snapshot());
+    change(AccountChange.newBuilder().setDeleteRole(name + 0));
+    member.auth.roleAdd(more);
+  }
+
+  @Test
+  void onlyASnapshotWithoutAccountsIsForOlderVersions() throws IOException {
+    assertThat(snapshot()).startsWith('B', 'K', 'V', 3);
+    restore(snapshot());
+    change(AccountChange.newBuilder().setAddRole("keys"));
+    assertThat(snapshot()).startsWith('B', 'K', 'V', 4);
+  }
+}
