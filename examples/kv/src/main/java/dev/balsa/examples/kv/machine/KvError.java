@@ -62,6 +62,8 @@ public enum KvError {
   PERMISSION_DENIED(Status.Code.PERMISSION_DENIED, "permission denied"),
 
   // What etcd has no words for.
+  HASHED_PASSWORD(
+      Status.Code.INVALID_ARGUMENT, "hashed passwords are not supported; send the password itself"),
   ACCOUNTS_TOO_LARGE(
       Status.Code.RESOURCE_EXHAUSTED, "users and roles take too much space; delete some"),
   TRANSFERRING(Status.Code.UNAVAILABLE, "leadership is being handed over"),

@@ -268,6 +268,10 @@ final class AuthService extends AuthGrpc.AuthImplBase {
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> client) {
+    if (!request.getHashedPassword().isEmpty()) {
+      fail(client, KvError.HASHED_PASSWORD);
+      return;
+    }
     withPasswords(
         client,
         () ->
@@ -297,6 +301,10 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   public void userChangePassword(
       AuthUserChangePasswordRequest request,
       StreamObserver<AuthUserChangePasswordResponse> client) {
+    if (!request.getHashedPassword().isEmpty()) {
+      fail(client, KvError.HASHED_PASSWORD);
+      return;
+    }
     withPasswords(
         client,
         () ->

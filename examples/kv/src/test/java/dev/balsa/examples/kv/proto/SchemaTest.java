@@ -70,7 +70,9 @@ class SchemaTest {
                 Map.entry("etcdserverpb.AuthStatusResponse.enabled", "2 BOOL"),
                 Map.entry(
                     "etcdserverpb.AuthStatusResponse.header", "1 etcdserverpb.ResponseHeader"),
+                Map.entry("etcdserverpb.AuthUserAddRequest.hashedPassword", "4 STRING"),
                 Map.entry("etcdserverpb.AuthUserAddRequest.options", "3 authpb.UserAddOptions"),
+                Map.entry("etcdserverpb.AuthUserChangePasswordRequest.hashedPassword", "3 STRING"),
                 Map.entry("etcdserverpb.Compare.CompareTarget.LEASE", "4"),
                 Map.entry("etcdserverpb.Compare.lease", "8 INT64 in target_union"),
                 Map.entry(

@@ -16,6 +16,8 @@ import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.examples.kv.proto.AlarmRequest;
 import dev.balsa.examples.kv.proto.AuthRoleAddRequest;
 import dev.balsa.examples.kv.proto.AuthRoleGrantPermissionRequest;
+import dev.balsa.examples.kv.proto.AuthUserAddRequest;
+import dev.balsa.examples.kv.proto.AuthUserChangePasswordRequest;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
@@ -126,5 +128,19 @@ class RightsTest {
     restore(snapshot());
     change(AccountChange.newBuilder().setAddRole("keys"));
     assertThat(snapshot()).startsWith('B', 'K', 'V', 4);
+  }
+
+  @Test
+  void aHashIsNotTakenForTheEmptyPassword() throws IOException {
+    change(AccountChange.newBuilder().setAddUser(Account.newBuilder().setName("alice")));
+    // Fields 4 and 3, as they come over the wire.
+    var add = AuthUserAddRequest.newBuilder().setName("bob").mergeFrom(new byte[] {0x22, 1, 'h'});
+    var set =
+        AuthUserChangePasswordRequest.newBuilder()
+            .setName("alice")
+            .mergeFrom(new byte[] {0x1a, 1, 'h'});
+    assertThatThrownBy(() -> member.auth.userAdd(add.build())).hasMessageContaining("hashed");
+    assertThatThrownBy(() -> member.auth.userChangePassword(set.build()))
+        .hasMessageContaining("hashed");
   }
 }
