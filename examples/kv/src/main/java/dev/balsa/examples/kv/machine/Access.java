@@ -21,8 +21,8 @@ import java.util.List;
  * answered.
  */
 public final class Access {
-  /** That of an administrator, and of everybody while nobody is asked who he is. */
-  private static final Access FULL = new Access(null);
+  /** That of an administrator, of a member, and of everybody while nobody is asked who he is. */
+  static final Access FULL = new Access(null);
 
   /** Null for everything. */
   private final Permissions permissions;

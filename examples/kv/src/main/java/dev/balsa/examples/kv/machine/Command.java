@@ -24,6 +24,7 @@ import dev.balsa.examples.kv.proto.StateHash;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 
 /** A request as an entry of the log: one byte that says which, and the request's own bytes. */
 public final class Command {
@@ -42,6 +43,7 @@ public final class Command {
   static final byte HASH = 13;
   static final byte CHANGE_ACCOUNTS = 14;
   static final byte OF_USER = 15;
+  static final byte OF_MEMBER = 16;
 
   private Command() {}
 
@@ -70,8 +72,9 @@ public final class Command {
     return encode(LEASE_REVOKE, request);
   }
 
+  /** The id alone: anybody may ask for this, and must not fill the log with unknown fields. */
   public static byte[] of(LeaseKeepAliveRequest request) {
-    return encode(LEASE_RENEW, request);
+    return encode(LEASE_RENEW, LeaseKeepAliveRequest.newBuilder().setID(request.getID()).build());
   }
 
   /** Raises an alarm, or takes it back. */
@@ -95,6 +98,19 @@ public final class Command {
                 .setSince(caller.since())
                 .setCommand(UnsafeByteOperations.unsafeWrap(command))
                 .build());
+  }
+
+  /** The same command as a member's own, which needs nobody's rights. */
+  public static byte[] byMember(byte[] command) {
+    byte[] own = new byte[1 + command.length];
+    own[0] = OF_MEMBER;
+    System.arraycopy(command, 0, own, 1, command.length);
+    return own;
+  }
+
+  /** What was given to {@link #byMember}. */
+  static byte[] within(byte[] own) {
+    return Arrays.copyOfRange(own, 1, own.length);
   }
 
   /** Asks every member for the hash of its state at this entry. */
@@ -135,6 +151,7 @@ public final class Command {
       case LEASE_REVOKE, LEASE_EXPIRE -> true;
       case OF_USER ->
           mayTakeLong(decode(command, CommandOfUser.parser()).getCommand().toByteArray());
+      case OF_MEMBER -> mayTakeLong(within(command));
       default -> false;
     };
   }

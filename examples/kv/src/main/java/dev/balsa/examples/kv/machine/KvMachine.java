@@ -48,6 +48,7 @@ public final class KvMachine implements StateMachine<Result> {
   private volatile SortedMap<Long, Member> members = Collections.emptySortedMap();
   private volatile Alarms alarms = Alarms.NONE;
   private volatile Accounts accounts = Accounts.NONE;
+  private final Author nameless = () -> Access.of(accounts, null);
 
   /**
    * An empty one.
@@ -126,45 +127,56 @@ public final class KvMachine implements StateMachine<Result> {
 
   private Result apply(byte[] command, long index, Writer writer, boolean isAwaited) {
     try {
-      if (command[0] != Command.OF_USER) {
-        return apply(command, null, index, writer, isAwaited);
-      }
-      CommandOfUser called = Command.decode(command, CommandOfUser.parser());
-      Caller caller = new Caller(called.getUser(), called.getSince());
-      return apply(called.getCommand().toByteArray(), caller, index, writer, isAwaited);
+      return switch (command[0]) {
+        case Command.OF_MEMBER ->
+            apply(Command.within(command), () -> Access.FULL, index, writer, isAwaited);
+        case Command.OF_USER -> {
+          CommandOfUser called = Command.decode(command, CommandOfUser.parser());
+          Author user = () -> Access.of(accounts, new Caller(called.getUser(), called.getSince()));
+          yield apply(called.getCommand().toByteArray(), user, index, writer, isAwaited);
+        }
+        default -> apply(command, nameless, index, writer, isAwaited);
+      };
     } catch (RequestException e) {
       return new Result.Failure(writer.revision(), e.error());
     }
   }
 
-  /**
-   * Applies a command.
-   *
-   * @param caller who wants it; null if nobody has said so, as for what members do by themselves
-   */
-  private Result apply(byte[] command, Caller caller, long index, Writer writer, boolean isAwaited)
+  /** Who wants a command. Not asked for those that are open to all, or that only members make. */
+  private interface Author {
+    /** What he may do now; throws if that is nothing. */
+    Access access() throws RequestException;
+  }
+
+  private Result apply(byte[] command, Author author, long index, Writer writer, boolean isAwaited)
       throws RequestException {
     return switch (command[0]) {
       case Command.PUT -> {
         PutRequest request = Command.decode(command, PutRequest.parser());
-        access(caller).check(request, writer.leases());
+        author.access().check(request, writer.leases());
         yield put(request, writer);
       }
       case Command.DELETE_RANGE -> {
         DeleteRangeRequest request = Command.decode(command, DeleteRangeRequest.parser());
-        access(caller).check(request);
+        author.access().check(request);
         yield delete(request, writer);
       }
       case Command.TXN -> {
         TxnRequest request = Command.decode(command, TxnRequest.parser());
-        access(caller).check(request, writer.leases());
+        author.access().check(request, writer.leases());
         yield txn(request, writer, isAwaited);
       }
       case Command.CHANGE_ACCOUNTS ->
-          change(Command.decode(command, AccountChange.parser()), caller, writer);
-      case Command.COMPACT -> compact(Command.decode(command, CompactionRequest.parser()), writer);
+          change(Command.decode(command, AccountChange.parser()), author, writer);
+      case Command.COMPACT -> {
+        author.access();
+        yield compact(Command.decode(command, CompactionRequest.parser()), writer);
+      }
       case Command.DESCRIBE_MEMBER -> describe(Command.decode(command, Member.parser()), writer);
-      case Command.ALARM -> alarm(Command.decode(command, AlarmRequest.parser()), writer);
+      case Command.ALARM -> {
+        author.access().checkFull();
+        yield alarm(Command.decode(command, AlarmRequest.parser()), writer);
+      }
       case Command.CHECK -> {
         listener.onCheck(
             index, snapshot(new StoreSnapshot(writer.publish(), writer.leases().all())));
@@ -175,13 +187,14 @@ public final class KvMachine implements StateMachine<Result> {
         yield new Result.Done(writer.revision());
       }
       case Command.LEASE_GRANT -> {
+        author.access();
         alarms.checkPut();
         yield leaseCommands.grant(
             Command.decode(command, LeaseGrantRequest.parser()), index, writer);
       }
       case Command.LEASE_REVOKE -> {
         long id = Command.decode(command, LeaseRevokeRequest.parser()).getID();
-        access(caller).checkLease(id, writer.leases());
+        author.access().checkLease(id, writer.leases());
         alarms.checkWrite();
         yield leaseCommands.revoke(id, writer);
       }
@@ -201,15 +214,11 @@ public final class KvMachine implements StateMachine<Result> {
     };
   }
 
-  private Access access(Caller caller) throws RequestException {
-    return Access.of(accounts, caller);
-  }
-
-  private Result change(AccountChange change, Caller caller, Writer writer)
+  private Result change(AccountChange change, Author author, Writer writer)
       throws RequestException {
     // Members make a key by themselves.
     if (!change.hasTokenKey()) {
-      access(caller).checkFull();
+      author.access().checkFull();
     }
     accounts = AccountCommands.apply(change, accounts);
     return new Result.Done(writer.revision());

@@ -330,30 +330,29 @@ final class Claim extends WakeUp {
   }
 
   private void propose(byte[] command, Consumer<Result> next, Runnable unknown) {
-    context
-        .requests()
-        .propose(
-            Command.by(caller, command),
-            new Requests.Outcome() {
-              @Override
-              public void onResult(Result result) {
-                if (result instanceof Result.Failure failure) {
-                  onError(failure.error());
-                } else {
-                  stream.run(() -> next.accept(result));
-                }
-              }
+    context.proposeBy(
+        caller,
+        command,
+        new Requests.Outcome() {
+          @Override
+          public void onResult(Result result) {
+            if (result instanceof Result.Failure failure) {
+              onError(failure.error());
+            } else {
+              stream.run(() -> next.accept(result));
+            }
+          }
 
-              @Override
-              public void onError(KvError error) {
-                stream.run(() -> fail(statusOf(error)));
-              }
+          @Override
+          public void onError(KvError error) {
+            stream.run(() -> fail(statusOf(error)));
+          }
 
-              @Override
-              public void onUnknown() {
-                stream.run(unknown);
-              }
-            });
+          @Override
+          public void onUnknown() {
+            stream.run(unknown);
+          }
+        });
   }
 
   private void timeOut() {
@@ -398,10 +397,11 @@ final class Claim extends WakeUp {
   }
 
   private void leave(TxnRequest delete, Runnable done, Runnable otherwise) {
+    // Not in the caller's name: he may have lost the right by which he wrote it.
     context
         .requests()
         .propose(
-            Command.by(caller, Command.of(delete)),
+            context.own(Command.of(delete)),
             new Requests.Outcome() {
               @Override
               public void onResult(Result result) {

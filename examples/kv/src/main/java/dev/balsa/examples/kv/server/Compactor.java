@@ -64,7 +64,8 @@ final class Compactor {
       // If it comes to nothing, the next look finds as much to do.
       context
           .replica()
-          .propose(Command.of(CompactionRequest.newBuilder().setRevision(target).build()));
+          .propose(
+              context.own(Command.of(CompactionRequest.newBuilder().setRevision(target).build())));
     }
   }
 

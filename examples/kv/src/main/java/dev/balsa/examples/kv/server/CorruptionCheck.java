@@ -185,7 +185,7 @@ final class CorruptionCheck {
               .setMemberID(context.memberId())
               .setAlarm(AlarmType.CORRUPT)
               .build();
-      context.requests().propose(Command.of(alarm), Requests.Outcome.IGNORED);
+      context.requests().propose(context.own(Command.of(alarm)), Requests.Outcome.IGNORED);
     }
   }
 }

@@ -5,7 +5,6 @@ import com.google.protobuf.MessageLite;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
-import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.LeaseGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
@@ -63,8 +62,6 @@ final class Door implements ServerInterceptor {
    */
   private static final Set<String> FOR_USERS =
       Set.of(
-          KVGrpc.getCompactMethod().getFullMethodName(),
-          LeaseGrpc.getLeaseGrantMethod().getFullMethodName(),
           LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
           LeaseGrpc.getLeaseLeasesMethod().getFullMethodName());
 

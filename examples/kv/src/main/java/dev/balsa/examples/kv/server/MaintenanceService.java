@@ -7,7 +7,6 @@ import static dev.balsa.examples.kv.server.ServiceContext.fail;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.MachineSnapshot;
-import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmRequest;
@@ -109,12 +108,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   }
 
   private void changeAlarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
-    try {
-      context.access(context.callers().current()).checkFull();
-    } catch (RequestException e) {
-      fail(client, e.error());
-      return;
-    }
+
     context.propose(
         Command.of(request),
         client,

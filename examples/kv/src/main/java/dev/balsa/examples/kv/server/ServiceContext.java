@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.auth.Accounts;
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Access;
 import dev.balsa.examples.kv.machine.Command;
@@ -85,15 +86,16 @@ record ServiceContext(
    * service's method.
    */
   void proposeThen(byte[] command, StreamObserver<?> client, Consumer<Result> next) {
-    byte[] named;
+    Caller caller;
     try {
-      named = Command.by(callers.current(), command);
+      caller = callers.current();
     } catch (RequestException e) {
       fail(client, e.error());
       return;
     }
-    requests.propose(
-        named,
+    proposeBy(
+        caller,
+        command,
         new Requests.Outcome() {
           @Override
           public void onResult(Result result) {
@@ -109,6 +111,53 @@ record ServiceContext(
             fail(client, error);
           }
         });
+  }
+
+  /**
+   * Replicates a command in the name of this caller. His rights are judged at its place in the log;
+   * but who has none at all does not get to fill that.
+   */
+  void proposeBy(Caller caller, byte[] command, Requests.Outcome outcome) {
+    if (refusalOf(caller) == null) {
+      requests.propose(Command.by(caller, command), outcome);
+      return;
+    }
+    // This member may be behind, and nobody be asked any more.
+    requests.awaitFresh(
+        new Requests.Outcome() {
+          @Override
+          public void onResult(Result none) {
+            KvError refusal = refusalOf(caller);
+            if (refusal == null) {
+              requests.propose(Command.by(caller, command), outcome);
+            } else {
+              outcome.onError(refusal);
+            }
+          }
+
+          @Override
+          public void onError(KvError error) {
+            outcome.onError(error);
+          }
+        });
+  }
+
+  /** Why this caller may do nothing at all; null if that is not so. */
+  private KvError refusalOf(Caller caller) {
+    try {
+      access(caller);
+      return null;
+    } catch (RequestException e) {
+      return e.error();
+    }
+  }
+
+  /**
+   * A command of the kind that clients make, as this member's own. Where there have never been
+   * accounts it stays as it is: there may be members of a version that knows none.
+   */
+  byte[] own(byte[] command) {
+    return machine.accounts() == Accounts.NONE ? command : Command.byMember(command);
   }
 
   /** Runs {@code read} when this member's state is fresh enough for a linearizable read. */

@@ -42,6 +42,9 @@ final class LocalReplica implements Replica {
 
   record Stalled(byte[] command, CompletableFuture<Result> outcome) {}
 
+  /** Committed without this member's knowing: applied before the next proposal or fresh read. */
+  final Queue<byte[]> missed = new ConcurrentLinkedQueue<>();
+
   RoleType role = RoleType.LEADER;
 
   /** Whether this member is taken for a learner. */
@@ -80,8 +83,15 @@ final class LocalReplica implements Replica {
     if (refusal != null) {
       return refuse();
     }
+    catchUp();
     apply(command, future);
     return future;
+  }
+
+  private void catchUp() {
+    for (byte[] command = missed.poll(); command != null; command = missed.poll()) {
+      apply(command, new CompletableFuture<>());
+    }
   }
 
   /** Commits the proposal that has waited longest. */
@@ -123,7 +133,11 @@ final class LocalReplica implements Replica {
 
   @Override
   public CompletableFuture<Long> readIndex() {
-    return refusal != null ? refuse() : CompletableFuture.completedFuture(applied);
+    if (refusal != null) {
+      return refuse();
+    }
+    catchUp();
+    return CompletableFuture.completedFuture(applied);
   }
 
   @Override

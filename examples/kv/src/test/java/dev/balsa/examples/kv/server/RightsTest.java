@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import static dev.balsa.examples.kv.server.ServiceFixture.assertFails;
 import static dev.balsa.examples.kv.server.ServiceFixture.bytes;
 import static dev.balsa.examples.kv.server.ServiceFixture.putRequest;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,27 +11,38 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.Command;
+import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.Account;
 import dev.balsa.examples.kv.proto.AccountChange;
 import dev.balsa.examples.kv.proto.AlarmRequest;
+import dev.balsa.examples.kv.proto.AlarmType;
 import dev.balsa.examples.kv.proto.AuthRoleAddRequest;
 import dev.balsa.examples.kv.proto.AuthRoleGrantPermissionRequest;
 import dev.balsa.examples.kv.proto.AuthUserAddRequest;
 import dev.balsa.examples.kv.proto.AuthUserChangePasswordRequest;
+import dev.balsa.examples.kv.proto.CampaignRequest;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
+import dev.balsa.examples.kv.proto.Event;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
 import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
 import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
+import dev.balsa.examples.kv.proto.LockRequest;
 import dev.balsa.examples.kv.proto.Permission;
 import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
 import dev.balsa.examples.kv.proto.TxnRequest;
+import dev.balsa.examples.kv.proto.WatchCreateRequest;
+import io.grpc.Metadata;
+import io.grpc.stub.AbstractStub;
+import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,6 +54,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Timeout(60)
 class RightsTest {
+  private static final byte[] ENABLE =
+      Command.of(AccountChange.newBuilder().setEnabled(true).build());
+
   private final ServiceFixture member = new ServiceFixture();
 
   @AfterEach
@@ -54,6 +69,41 @@ class RightsTest {
     Caller caller = root == null ? null : new Caller("root", root.getSince());
     assertThat(member.replica.propose(Command.by(caller, Command.of(change.build()))).join())
         .isInstanceOf(Result.Done.class);
+  }
+
+  /** Two who may do everything. */
+  private void addUsers() {
+    for (String name : List.of("root", "alice")) {
+      change(
+          AccountChange.newBuilder()
+              .setAddUser(Account.newBuilder().setName(name).addRoles("root")));
+    }
+  }
+
+  private void enable() {
+    addUsers();
+    member.replica.propose(ENABLE);
+  }
+
+  private void enableElsewhere() {
+    addUsers();
+    member.replica.missed.add(ENABLE);
+  }
+
+  private Caller user(String name) {
+    return new Caller(name, member.machine.accounts().user(name).getSince());
+  }
+
+  private <T extends AbstractStub<T>> T as(String name, T stub) {
+    CompletableFuture<String> token = new CompletableFuture<>();
+    new TokenIssue(member.context).issue(user(name), null, token::complete);
+    return showing("token", token.join(), stub);
+  }
+
+  private static <T extends AbstractStub<T>> T showing(String header, String value, T stub) {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of(header, Metadata.ASCII_STRING_MARSHALLER), value);
+    return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
   private byte[] snapshot() throws IOException {
@@ -142,5 +192,84 @@ class RightsTest {
     assertThatThrownBy(() -> member.auth.userAdd(add.build())).hasMessageContaining("hashed");
     assertThatThrownBy(() -> member.auth.userChangePassword(set.build()))
         .hasMessageContaining("hashed");
+  }
+
+  @Test
+  void aMemberThatIsBehindCompactsForNoStranger() {
+    long revision = member.put("a", "1");
+    enableElsewhere();
+    assertFails(
+        KvError.USER_EMPTY,
+        () -> member.kv.compact(CompactionRequest.newBuilder().setRevision(revision).build()));
+  }
+
+  @Test
+  void aMemberThatIsBehindRaisesNoAlarmForAStranger() {
+    enableElsewhere();
+    AlarmRequest alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.CORRUPT)
+            .build();
+    assertFails(KvError.USER_EMPTY, () -> member.maintenance.alarm(alarm));
+  }
+
+  @Test
+  void membersCompactWithoutAName() {
+    member.put("a", "1");
+    long revision = member.put("a", "2");
+    enable();
+    new Compactor(new AutoCompaction(Duration.ZERO, 1), member.context, member.timer::nanos)
+        .start(member.timer);
+    member.timer.advance(10_000);
+    assertThat(member.machine.state().compactRevision()).isEqualTo(revision - 1);
+  }
+
+  @Test
+  void aStrangerGetsNoLeaseByAskingForALock() {
+    enableElsewhere();
+    assertThatThrownBy(() -> member.lock.lock(LockRequest.newBuilder().setName(bytes("l")).build()))
+        .hasMessageContaining("user name is empty");
+    assertThat(member.machine.leases().all()).isEmpty();
+  }
+
+  @Test
+  void whatAStrangerWritesIsNotReplicated() {
+    enable();
+    long before = member.replica.status().appliedIndex();
+    assertFails(KvError.USER_EMPTY, () -> member.put("a", "1"));
+    assertThatThrownBy(
+            () ->
+                member.election.campaign(CampaignRequest.newBuilder().setName(bytes("e")).build()))
+        .hasMessageContaining("user name is empty");
+    assertThat(member.replica.status().appliedIndex()).isEqualTo(before);
+  }
+
+  @Test
+  void aRenewalTakesNothingAlongIntoTheLog() throws IOException {
+    assertThat(Command.of(LeaseKeepAliveRequest.parseFrom(nested(9)))).hasSize(1);
+  }
+
+  @Test
+  void aStrangerWritesAtEveryMemberOnceNobodyIsAsked() {
+    enable();
+    member.replica.missed.add(
+        Command.by(user("root"), Command.of(AccountChange.newBuilder().setEnabled(false).build())));
+    assertThat(member.put("a", "1")).isEqualTo(2);
+  }
+
+  @Test
+  void aWaiterLeavesTheQueueWhateverHasBecomeOfItsUser() {
+    member.put("l/holder", "");
+    enable();
+    WatchClient queue = new WatchClient(as("root", member.watch));
+    queue.create(WatchCreateRequest.newBuilder().setKey(bytes("l/")).setRangeEnd(bytes("l0")));
+    assertThat(queue.response().getCreated()).isTrue();
+    var waiter =
+        as("alice", member.futureLock).lock(LockRequest.newBuilder().setName(bytes("l")).build());
+    assertThat(queue.response().getEvents(0).getType()).isEqualTo(Event.EventType.PUT);
+    change(AccountChange.newBuilder().setSetPassword(Account.newBuilder().setName("alice")));
+    waiter.cancel(true);
+    assertThat(queue.response().getEvents(0).getType()).isEqualTo(Event.EventType.DELETE);
   }
 }
