@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
-import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.auth.Accounts;
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.auth.Tokens;
@@ -37,8 +36,26 @@ final class Callers {
 
   private static final Context.Key<Credentials> CREDENTIALS = Context.key("balsa-credentials");
 
-  /** What a call has shown; null for each that it has not. */
-  private record Credentials(String token, String commonName) {}
+  /** What a call has shown: a token, or else a connection that may have a certificate. */
+  private static final class Credentials {
+    private final String token;
+    private SSLSession unread;
+    private String commonName;
+
+    Credentials(String token, SSLSession session) {
+      this.token = token;
+      this.unread = session;
+    }
+
+    /** Null if there is none. Read when it is first wanted, which without users is never. */
+    synchronized String commonName() {
+      if (unread != null) {
+        commonName = Callers.commonName(unread);
+        unread = null;
+      }
+      return commonName;
+    }
+  }
 
   private final Supplier<Accounts> accounts;
   private final LongSupplier wallClock;
@@ -57,24 +74,27 @@ final class Callers {
     this.tokenMillis = tokenLife.toMillis();
   }
 
-  /** Keeps for the services what this call shows; nothing while nobody is asked for it. */
+  /** Keeps for the services what this call shows: it may be asked for before the call ends. */
   Context note(Context context, ServerCall<?, ?> call, Metadata headers) {
-    if (!accounts.get().isEnabled()) {
+    String token = headers.containsKey(TOKEN) ? headers.get(TOKEN) : headers.get(AUTHORIZATION);
+    if (token != null) {
+      return context.withValue(CREDENTIALS, new Credentials(token, null));
+    }
+    SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+    // The certificate of a member that passes a call on says nothing of who has made it.
+    if (session == null || headers.containsKey(LeaderCalls.PASSED_ON)) {
       return context;
     }
-    String token = headers.containsKey(TOKEN) ? headers.get(TOKEN) : headers.get(AUTHORIZATION);
-    Credentials shown =
-        token == null
-            ? new Credentials(
-                null, commonName(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION)))
-            : new Credentials(token, null);
-    return context.withValue(CREDENTIALS, shown);
+    return context.withValue(CREDENTIALS, new Credentials(null, session));
+  }
+
+  /** Whether this call shows a token that is newer than what this member has applied. */
+  boolean isAhead(Context context) {
+    Credentials shown = CREDENTIALS.get(context);
+    return shown != null && shown.token != null && Tokens.isAhead(shown.token, accounts.get());
   }
 
   private static String commonName(SSLSession session) {
-    if (session == null) {
-      return null;
-    }
     try {
       for (Rdn part : new LdapName(session.getPeerPrincipal().getName()).getRdns()) {
         if (part.getType().equalsIgnoreCase("CN")) {
@@ -90,7 +110,7 @@ final class Callers {
   /**
    * Who makes the call under way. To be asked in the service's method.
    *
-   * @return null if he has not said it, or nobody is asked
+   * @return null if he has not said it, or is unknown while nobody is asked
    * @throws RequestException if he says he is somebody whom he is not
    */
   Caller current() throws RequestException {
@@ -100,35 +120,47 @@ final class Callers {
   /** The same of the call with this context. */
   Caller of(Context context) throws RequestException {
     Accounts now = accounts.get();
-    Credentials shown = now.isEnabled() ? CREDENTIALS.get(context) : null;
+    Credentials shown = now == Accounts.NONE ? null : CREDENTIALS.get(context);
     if (shown == null) {
       return null;
     }
+    // Named also while nobody is asked here: that may have changed further on in the log.
     if (shown.token != null) {
       Caller caller = Tokens.check(shown.token, wallClock.getAsLong(), now.tokenKey());
-      if (caller == null) {
+      if (caller == null && now.isEnabled()) {
         throw new RequestException(KvError.INVALID_TOKEN);
       }
       return caller;
     }
-    if (shown.commonName == null) {
+    String name = shown.commonName();
+    if (name == null) {
       return null;
     }
-    Account user = now.user(shown.commonName);
-    if (user == null) {
+    Account user = now.user(name);
+    if (user == null && now.isEnabled()) {
       throw new RequestException(KvError.PERMISSION_DENIED);
     }
-    return new Caller(user.getName(), user.getSince());
+    return user == null ? null : new Caller(name, user.getSince());
+  }
+
+  /**
+   * Who listens to a stream by now. A token that was good when he asked does not run out for that.
+   *
+   * @param asked who he was then, null for nobody
+   */
+  Caller ofStream(Context context, Caller asked) throws RequestException {
+    return asked != null && CREDENTIALS.get(context).token != null ? asked : of(context);
   }
 
   /** What the caller with this context may do now. */
   Access access(Context context) throws RequestException {
-    return Access.of(accounts.get(), of(context));
+    Caller caller = of(context);
+    return Access.of(accounts.get(), caller);
   }
 
   /** A new token for this user. */
-  String token(Caller caller, ByteString key) {
+  String token(Caller caller, Accounts now) {
     long until = tokenMillis == 0 ? Long.MAX_VALUE : wallClock.getAsLong() + tokenMillis;
-    return Tokens.sign(caller, until, key);
+    return Tokens.sign(caller, until, now);
   }
 }

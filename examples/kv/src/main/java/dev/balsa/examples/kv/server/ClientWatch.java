@@ -12,6 +12,7 @@ import dev.balsa.examples.kv.watch.WatchCreation;
 import dev.balsa.examples.kv.watch.WatchHub;
 import dev.balsa.examples.kv.watch.WatchSink;
 import dev.balsa.examples.kv.watch.WatchStream;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -39,6 +40,7 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   private final LeaderWatch leaderWatch;
   private final ServerCallStreamObserver<WatchMessage> client;
   private final WatchStream stream;
+  private final Context call = Context.current();
 
   /**
    * Whether the next request is to be read as soon as the client has read some more. One is read
@@ -121,7 +123,7 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
       return true;
     }
     try {
-      context.access(caller()).checkRead(keys);
+      context.access(context.callers().ofStream(call, caller())).checkRead(keys);
       return true;
     } catch (RequestException e) {
       reasons.put(id, wordsOf(e.error().status()));

@@ -216,7 +216,13 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     }
 
     void start(MemberRules.Wish wish) {
-      changes.change(wish, this);
+      changes.change(
+          view -> {
+            // Asked of a confirmed leader, which knows of every change of the accounts.
+            context.callers().access(call).checkFull();
+            return wish.steps(view);
+          },
+          this);
     }
 
     @Override

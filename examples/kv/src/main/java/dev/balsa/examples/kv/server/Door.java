@@ -4,12 +4,13 @@ package dev.balsa.examples.kv.server;
 import com.google.protobuf.MessageLite;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
+import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
-import dev.balsa.examples.kv.proto.LeaseGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -18,6 +19,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.health.v1.HealthGrpc;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** What is refused before any service hears of it, in the words that stock clients know. */
@@ -43,7 +45,10 @@ final class Door implements ServerInterceptor {
           HealthGrpc.getCheckMethod().getFullMethodName(),
           HealthGrpc.getWatchMethod().getFullMethodName());
 
-  /** What only an administrator may ask for, where users are asked who they are. */
+  /**
+   * What only an administrator may ask for, where users are asked who they are. What this member
+   * knows of them may be old: services that change something look again.
+   */
   private static final Set<String> FOR_ADMINISTRATORS =
       Set.of(
           ClusterGrpc.getMemberAddMethod().getFullMethodName(),
@@ -56,28 +61,21 @@ final class Door implements ServerInterceptor {
           MaintenanceGrpc.getHashKVMethod().getFullMethodName(),
           MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
 
-  /**
-   * What any user may ask for, but nobody without a name. Services see to what depends on keys, and
-   * so on the request.
-   */
-  private static final Set<String> FOR_USERS =
-      Set.of(
-          LeaseGrpc.getLeaseTimeToLiveMethod().getFullMethodName(),
-          LeaseGrpc.getLeaseLeasesMethod().getFullMethodName());
-
   private final LeaderWatch leaderWatch;
   private final BooleanSupplier isLearner;
   private final Callers callers;
+  private final Requests requests;
 
   /**
    * The door of a member.
    *
    * @param isLearner whether that has no vote
    */
-  Door(LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers) {
+  Door(LeaderWatch leaderWatch, BooleanSupplier isLearner, Callers callers, Requests requests) {
     this.leaderWatch = leaderWatch;
     this.isLearner = isLearner;
     this.callers = callers;
+    this.requests = requests;
   }
 
   @Override
@@ -90,24 +88,36 @@ final class Door implements ServerInterceptor {
       }
       context = context.withValue(LeaderWatch.IS_WANTED, true);
     }
-    try {
-      checkCaller(call.getMethodDescriptor().getFullMethodName(), context);
-    } catch (RequestException e) {
-      return refuse(call, e.error());
-    }
+    ServerCall<Q, A> served = callers.isAhead(context) ? heldUntilFresh(call) : call;
     return new MessageCheck<>(
         call,
+        context,
         context == Context.current()
-            ? next.startCall(call, headers)
-            : Contexts.interceptCall(context, call, headers, next));
+            ? next.startCall(served, headers)
+            : Contexts.interceptCall(context, served, headers, next));
   }
 
-  private void checkCaller(String method, Context context) throws RequestException {
-    if (FOR_ADMINISTRATORS.contains(method)) {
-      callers.access(context).checkFull();
-    } else if (FOR_USERS.contains(method)) {
-      callers.access(context);
-    }
+  /** The same call, of which no message is read until this member has caught up, or cannot. */
+  private <Q, A> ServerCall<Q, A> heldUntilFresh(ServerCall<Q, A> call) {
+    CompletableFuture<Void> waited = new CompletableFuture<>();
+    requests.awaitFresh(
+        new Requests.Outcome() {
+          @Override
+          public void onResult(Result none) {
+            waited.complete(null);
+          }
+
+          @Override
+          public void onError(KvError error) {
+            waited.complete(null);
+          }
+        });
+    return new SimpleForwardingServerCall<>(call) {
+      @Override
+      public void request(int messages) {
+        waited.thenRun(() -> call.request(messages));
+      }
+    };
   }
 
   private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, KvError error) {
@@ -124,11 +134,13 @@ final class Door implements ServerInterceptor {
 
   private final class MessageCheck<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
+    private final Context context;
     private boolean isRefused;
 
-    MessageCheck(ServerCall<Q, ?> call, ServerCall.Listener<Q> next) {
+    MessageCheck(ServerCall<Q, ?> call, Context context, ServerCall.Listener<Q> next) {
       super(next);
       this.call = call;
+      this.context = context;
     }
 
     @Override
@@ -153,8 +165,17 @@ final class Door implements ServerInterceptor {
     @Override
     public void onHalfClose() {
       // The service would complain that it got no message, to a call that is closed.
-      if (!isRefused) {
+      if (isRefused) {
+        return;
+      }
+      try {
+        // Now the service acts, which is as long after the headers as the client likes.
+        if (FOR_ADMINISTRATORS.contains(call.getMethodDescriptor().getFullMethodName())) {
+          callers.access(context).checkFull();
+        }
         super.onHalfClose();
+      } catch (RequestException e) {
+        refuse(e.error().status());
       }
     }
   }

@@ -302,7 +302,8 @@ public final class KvMember implements AutoCloseable {
         new Door(
             leaderWatch,
             () -> context.replica().status().membership().learners().contains(context.memberId()),
-            context.callers());
+            context.callers(),
+            context.requests());
     boolean isSecure = Url.parse(config.listenClientUrls().get(0)).isSecure();
     ProtocolSwitch protocols =
         new ProtocolSwitch(

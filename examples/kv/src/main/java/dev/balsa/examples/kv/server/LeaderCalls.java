@@ -32,7 +32,7 @@ import javax.net.ssl.SSLHandshakeException;
  * and fro.
  */
 final class LeaderCalls {
-  private static final Metadata.Key<String> PASSED_ON =
+  static final Metadata.Key<String> PASSED_ON =
       Metadata.Key.of("balsa-passed-on", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final Context.Key<Boolean> IS_PASSED_ON =
@@ -76,7 +76,7 @@ final class LeaderCalls {
   /**
    * Calls the leader, at the first of its client URLs.
    *
-   * @param token of the user for whom it is; null if nobody is asked
+   * @param token of the user for whom it is; null if he has no name
    */
   <Q, A> void call(
       Member leader,

@@ -115,9 +115,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       StreamObserver<LeaseTimeToLiveResponse> client) {
     try {
       LeaseTimeToLiveResponse reply = timeToLive(request);
-      if (reply.getKeysCount() > 0) {
-        context.access(caller).checkRead(reply.getKeysList());
-      }
+      context.access(caller).checkRead(reply.getKeysList());
       answer(client, reply);
     } catch (RequestException e) {
       fail(client, e.error());
@@ -146,9 +144,9 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
-    context.whenFresh(
+    context.withFreshAccess(
         client,
-        () -> {
+        anyUser -> {
           LeaseLeasesResponse.Builder reply =
               LeaseLeasesResponse.newBuilder()
                   .setHeader(context.header(context.machine().state().revision()));

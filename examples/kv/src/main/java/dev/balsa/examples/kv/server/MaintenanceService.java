@@ -88,8 +88,13 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     } else if (target == context.memberId()) {
       answer(client, MoveLeaderResponse.getDefaultInstance());
     } else {
-      context.transferLeadership(
-          target, client, () -> answer(client, MoveLeaderResponse.getDefaultInstance()));
+      context.withFreshAccess(
+          client,
+          access -> {
+            access.checkFull();
+            context.transferLeadership(
+                target, client, () -> answer(client, MoveLeaderResponse.getDefaultInstance()));
+          });
     }
   }
 
@@ -150,7 +155,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> client) {
-    snapshots.send(context.machine(), (ServerCallStreamObserver<SnapshotResponse>) client);
+    snapshots.send(context, (ServerCallStreamObserver<SnapshotResponse>) client);
   }
 
   @Override

@@ -12,6 +12,7 @@ import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmType;
 import dev.balsa.examples.kv.proto.ResponseHeader;
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -163,6 +164,28 @@ record ServiceContext(
   /** Runs {@code read} when this member's state is fresh enough for a linearizable read. */
   void whenFresh(StreamObserver<?> client, Runnable read) {
     requests.awaitFresh(then(client, read));
+  }
+
+  /** What is done for a caller, if he may. */
+  interface Guarded {
+    void run(Access access) throws RequestException;
+  }
+
+  /**
+   * Goes on with what the caller may do by accounts that are as new as the call. To be called in
+   * the service's method.
+   */
+  void withFreshAccess(StreamObserver<?> client, Guarded next) {
+    Context call = Context.current();
+    whenFresh(
+        client,
+        () -> {
+          try {
+            next.run(callers.access(call));
+          } catch (RequestException e) {
+            fail(client, e.error());
+          }
+        });
   }
 
   /** Runs {@code answer} when this member, which leads, has handed leadership to {@code target}. */

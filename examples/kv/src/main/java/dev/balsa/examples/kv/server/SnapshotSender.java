@@ -4,8 +4,10 @@ package dev.balsa.examples.kv.server;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.machine.Backup;
 import dev.balsa.examples.kv.machine.KvError;
-import dev.balsa.examples.kv.machine.KvMachine;
+import dev.balsa.examples.kv.machine.MachineSnapshot;
+import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.proto.SnapshotResponse;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -29,7 +31,8 @@ final class SnapshotSender {
   private final Semaphore free = new Semaphore(MAX_AT_ONCE);
 
   /** To be called within the service's method. */
-  void send(KvMachine machine, ServerCallStreamObserver<SnapshotResponse> client) {
+  void send(ServiceContext context, ServerCallStreamObserver<SnapshotResponse> client) {
+    Context call = Context.current();
     Pieces pieces = new Pieces(client);
     client.setOnReadyHandler(pieces::wake);
     client.setOnCancelHandler(pieces::wake);
@@ -41,10 +44,16 @@ final class SnapshotSender {
         new Thread(
             () -> {
               try {
-                Backup backup = Backup.of(machine.snapshot());
+                MachineSnapshot snapshot = context.machine().snapshot();
+                // With the state in hand: a member that joins gets keys and users all at once.
+                // No leader is asked, for a backup is needed most when there is none.
+                context.callers().access(call).checkFull();
+                Backup backup = Backup.of(snapshot);
                 pieces.left = backup.size();
                 backup.writeTo(pieces);
                 client.onCompleted();
+              } catch (RequestException e) {
+                ServiceContext.fail(client, e.error());
               } catch (IOException e) {
                 ServiceContext.fail(client, KvError.TIMED_OUT);
               } finally {

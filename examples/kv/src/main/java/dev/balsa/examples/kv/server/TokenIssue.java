@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.auth.Accounts;
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.auth.Tokens;
 import dev.balsa.examples.kv.machine.Command;
@@ -26,9 +27,9 @@ final class TokenIssue {
 
   /** Goes on with a new token for this user, or fails the client. */
   void issue(Caller caller, StreamObserver<?> client, Consumer<String> next) {
-    ByteString key = context.machine().accounts().tokenKey();
-    if (!key.isEmpty()) {
-      next.accept(context.callers().token(caller, key));
+    Accounts accounts = context.machine().accounts();
+    if (!accounts.tokenKey().isEmpty()) {
+      next.accept(context.callers().token(caller, accounts));
       return;
     }
     byte[] fresh = new byte[Tokens.KEY_BYTES];

@@ -13,21 +13,22 @@ class TokensTest {
 
   @Test
   void itSaysWhoseItIsUntilItEnds() {
-    String token = Tokens.sign(CALLER, 100, KEY);
+    String token = Tokens.sign(CALLER, 100, Accounts.NONE.withTokenKey(KEY));
     assertThat(Tokens.check(token, 99, KEY)).isEqualTo(CALLER);
     assertThat(Tokens.check(token, 100, KEY)).isNull();
   }
 
   @Test
   void noneIsGoodWithAnotherKeyOrWithout() {
-    String token = Tokens.sign(CALLER, 100, KEY);
+    String token = Tokens.sign(CALLER, 100, Accounts.NONE.withTokenKey(KEY));
     assertThat(Tokens.check(token, 0, ByteString.copyFromUtf8("another"))).isNull();
     assertThat(Tokens.check(token, 0, ByteString.EMPTY)).isNull();
   }
 
   @Test
   void nothingOfItCanBeChanged() {
-    byte[] token = Base64.getUrlDecoder().decode(Tokens.sign(CALLER, 100, KEY));
+    byte[] token =
+        Base64.getUrlDecoder().decode(Tokens.sign(CALLER, 100, Accounts.NONE.withTokenKey(KEY)));
     for (int bit = 0; bit < token.length * Byte.SIZE; bit++) {
       byte[] forged = token.clone();
       forged[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
@@ -37,7 +38,7 @@ class TokensTest {
 
   @Test
   void whatIsNoneIsNobodys() {
-    String token = Tokens.sign(CALLER, 100, KEY);
+    String token = Tokens.sign(CALLER, 100, Accounts.NONE.withTokenKey(KEY));
     for (int length = 0; length < token.length(); length++) {
       assertThat(Tokens.check(token.substring(0, length), 0, KEY)).isNull();
     }

@@ -25,16 +25,30 @@ import dev.balsa.examples.kv.proto.CampaignRequest;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.Event;
+import dev.balsa.examples.kv.proto.HashRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
 import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
+import dev.balsa.examples.kv.proto.LeaseLeasesRequest;
 import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
 import dev.balsa.examples.kv.proto.LockRequest;
+import dev.balsa.examples.kv.proto.MaintenanceGrpc;
+import dev.balsa.examples.kv.proto.MemberAddRequest;
+import dev.balsa.examples.kv.proto.MemberPromoteRequest;
+import dev.balsa.examples.kv.proto.MoveLeaderRequest;
 import dev.balsa.examples.kv.proto.Permission;
 import dev.balsa.examples.kv.proto.PutRequest;
+import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
+import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.proto.WatchCreateRequest;
+import dev.balsa.raft.model.Refusal;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayInputStream;
@@ -271,5 +285,143 @@ class RightsTest {
     change(AccountChange.newBuilder().setSetPassword(Account.newBuilder().setName("alice")));
     waiter.cancel(true);
     assertThat(queue.response().getEvents(0).getType()).isEqualTo(Event.EventType.DELETE);
+  }
+
+  @Test
+  void aCallIsJudgedWhenItIsComplete() {
+    var call =
+        member
+            .maintenance
+            .getChannel()
+            .newCall(MaintenanceGrpc.getHashMethod(), CallOptions.DEFAULT);
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    call.request(1);
+    call.sendMessage(HashRequest.getDefaultInstance());
+    enable();
+    call.halfClose();
+    assertThat(end.join().getDescription()).endsWith("user name is empty");
+  }
+
+  /** As when the users come just after the door has let the call in. */
+  @Test
+  void aBackupIsJudgedWhenItsStateIsTaken() throws IOException {
+    enable();
+    String name = InProcessServerBuilder.generateName();
+    var doorless =
+        InProcessServerBuilder.forName(name)
+            .addService(new MaintenanceService(member.context))
+            .build()
+            .start();
+    var channel = InProcessChannelBuilder.forName(name).build();
+    try {
+      var pieces =
+          MaintenanceGrpc.newBlockingStub(channel).snapshot(SnapshotRequest.getDefaultInstance());
+      assertFails(KvError.USER_EMPTY, pieces::hasNext);
+    } finally {
+      channel.shutdownNow();
+      doorless.shutdownNow();
+    }
+  }
+
+  private static MemberAddRequest newcomer() {
+    return MemberAddRequest.newBuilder()
+        .addPeerURLs("http://127.0.0.1:2")
+        .setIsLearner(true)
+        .build();
+  }
+
+  @Test
+  void aLeaderThatIsBehindAddsNoMemberForAStranger() {
+    enableElsewhere();
+    assertFails(KvError.USER_EMPTY, () -> member.cluster.memberAdd(newcomer()));
+  }
+
+  @Test
+  void aLeaderThatIsBehindHandsOverForNoStranger() {
+    long id = member.cluster.memberAdd(newcomer()).getMember().getID();
+    member.replica.active.add(id);
+    member.cluster.memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
+    enableElsewhere();
+    assertFails(
+        KvError.USER_EMPTY,
+        () ->
+            member.maintenance.moveLeader(MoveLeaderRequest.newBuilder().setTargetID(id).build()));
+  }
+
+  @Test
+  void aMemberThatIsBehindListsNoLeasesForAStranger() {
+    enableElsewhere();
+    assertFails(
+        KvError.USER_EMPTY,
+        () -> member.lease.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+  }
+
+  @Test
+  void whatIsPassedOnHasNotTheRightsOfTheMembersCertificate() {
+    enable();
+    member.commonName = "root";
+    assertFails(
+        KvError.USER_EMPTY,
+        () -> showing("balsa-passed-on", "1", member.cluster).memberAdd(newcomer()));
+    assertThat(member.cluster.memberAdd(newcomer()).getMembersCount()).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aTokenIsGoodAtAMemberThatIsBehind(boolean lacksOnlyTheKey) throws Exception {
+    addUsers();
+    byte[] before = snapshot();
+    member.replica.propose(ENABLE);
+    var kv = as("alice", member.futureKv);
+    var watches = as("alice", member.watch);
+    ByteString key = member.machine.accounts().tokenKey();
+    restore(before);
+    if (lacksOnlyTheKey) {
+      member.replica.propose(ENABLE);
+    } else {
+      member.replica.missed.add(ENABLE);
+    }
+    member.replica.missed.add(Command.of(AccountChange.newBuilder().setTokenKey(key).build()));
+    member.replica.refusal = Refusal.Reason.RESTORING;
+    WatchClient watch = new WatchClient(watches);
+    watch.create(WatchCreateRequest.newBuilder().setKey(bytes("a")).setStartRevision(1));
+    var write = kv.put(putRequest("a", "1").build());
+    member.replica.refusal = null;
+    member.timer.advance(100);
+    assertThat(write.get().getHeader().getRevision()).isEqualTo(2);
+    assertThat(watch.response().getCanceled()).isFalse();
+    assertThat(watch.response().getEventsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aTokenThatIsKnownOrOldNeedsNoLeader() {
+    enable();
+    var alice = as("alice", member.futureKv);
+    RangeRequest read = RangeRequest.newBuilder().setKey(bytes("a")).setSerializable(true).build();
+    for (boolean isEnabled : List.of(true, false)) {
+      change(AccountChange.newBuilder().setEnabled(isEnabled));
+      member.replica.refusal = Refusal.Reason.NO_LEADER;
+      assertThat(alice.range(read)).succeedsWithin(Duration.ZERO);
+      member.replica.refusal = null;
+    }
+  }
+
+  @Test
+  void aCertificateCountsThatWasShownBeforeAnybodyAsked() {
+    member.commonName = "alice";
+    WatchClient watch = new WatchClient(member.watch);
+    watch.create(WatchCreateRequest.newBuilder().setKey(bytes("a")));
+    assertThat(watch.response().getCreated()).isTrue();
+    enableElsewhere();
+    member.put("a", "1");
+    assertThat(watch.response().getEventsCount()).isEqualTo(1);
   }
 }

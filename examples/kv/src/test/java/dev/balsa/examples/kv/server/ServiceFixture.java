@@ -17,9 +17,15 @@ import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RangeResponse;
 import dev.balsa.examples.kv.proto.WatchGrpc;
 import dev.balsa.raft.model.RoleType;
+import io.grpc.Attributes;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -28,10 +34,13 @@ import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
+import javax.net.ssl.SSLSession;
+import javax.security.auth.x500.X500Principal;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
@@ -69,6 +78,9 @@ final class ServiceFixture implements AutoCloseable {
   final ServiceContext context;
   final LeaderWatch leaderWatch;
 
+  /** The name in the certificate that calls come with; null for none. */
+  String commonName;
+
   /** Does what would hold up others. */
   Executor background = Runnable::run;
 
@@ -105,7 +117,10 @@ final class ServiceFixture implements AutoCloseable {
     server =
         InProcessServerBuilder.forName(name)
             .directExecutor()
-            .intercept(new Door(leaderWatch, () -> replica.isLearner, context.callers()))
+            .intercept(
+                new Door(
+                    leaderWatch, () -> replica.isLearner, context.callers(), context.requests()))
+            .intercept(new Certificates())
             .addService(new KvService(context))
             .addService(new WatchService(context, parts.watches.hub(), leaderWatch))
             .addService(
@@ -189,5 +204,31 @@ final class ServiceFixture implements AutoCloseable {
               Assertions.assertThat(failure.getStatus().getCode()).isEqualTo(code);
               Assertions.assertThat(failure.getStatus().getDescription()).isEqualTo(text);
             });
+  }
+
+  /** Stands in for TLS. */
+  private final class Certificates implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      if (commonName == null) {
+        return next.startCall(call, headers);
+      }
+      X500Principal peer = new X500Principal("CN=" + commonName);
+      SSLSession session =
+          (SSLSession)
+              Proxy.newProxyInstance(
+                  getClass().getClassLoader(),
+                  new Class<?>[] {SSLSession.class},
+                  (proxy, method, arguments) -> peer);
+      return next.startCall(
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public Attributes getAttributes() {
+              return Attributes.newBuilder().set(Grpc.TRANSPORT_ATTR_SSL_SESSION, session).build();
+            }
+          },
+          headers);
+    }
   }
 }
