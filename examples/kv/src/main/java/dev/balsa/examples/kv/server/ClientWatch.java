@@ -127,7 +127,6 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
       return true;
     } catch (RequestException e) {
       reasons.put(id, wordsOf(e.error().status()));
-      stream.cancel(id);
       return false;
     }
   }

@@ -191,9 +191,6 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
     KeyRange queue = Queues.range(request.getName());
-    if (!mayRead(queue, Context.current(), client)) {
-      return;
-    }
     new Observation(
             context, hub, leaderWatch, queue, (ServerCallStreamObserver<LeaderResponse>) client)
         .start();

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.machine.KeyValues;
 import dev.balsa.examples.kv.machine.KvError;
+import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.LeaderResponse;
 import dev.balsa.examples.kv.store.KeyRange;
@@ -13,6 +15,7 @@ import dev.balsa.examples.kv.watch.WatchCreation;
 import dev.balsa.examples.kv.watch.WatchFilter;
 import dev.balsa.examples.kv.watch.WatchHub;
 import dev.balsa.examples.kv.watch.WatchStream;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 
 /**
@@ -28,6 +31,10 @@ final class Observation extends WakeUp {
   private final QueueHead head;
   private final ServerCallStreamObserver<LeaderResponse> client;
   private final WatchStream stream;
+  private final Context call = Context.current();
+
+  /** Who observes; null as long as that is not known. */
+  private Caller caller;
 
   /** What the client was told last, as the revision of it. */
   private long toldRevision;
@@ -93,6 +100,9 @@ final class Observation extends WakeUp {
       return;
     }
     State state = context.machine().state();
+    if (!mayHear(0, queue)) {
+      return;
+    }
     tell(head.look(state, state.revision()), state.revision());
     WatchFilter all = new WatchFilter(queue, true, true, false);
     stream.create(new WatchCreation(0, all, state.revision() + 1, false, false));
@@ -101,6 +111,19 @@ final class Observation extends WakeUp {
   @Override
   public boolean isReady() {
     return client.isReady();
+  }
+
+  /** Without the right to read the queue it ends, before it tells anything more. */
+  @Override
+  public boolean mayHear(long id, KeyRange keys) {
+    try {
+      caller = context.callers().ofStream(call, caller);
+      context.access(caller).checkRead(keys);
+      return true;
+    } catch (RequestException e) {
+      stream.close(() -> client.onError(Claim.statusOf(e.error()).asException()));
+      return false;
+    }
   }
 
   @Override

@@ -245,8 +245,21 @@ public final class WatchHub {
         fallBehind(watcher, batch.writes().get(0).modRevision());
         return;
       }
-      watcher.tell(seen.revision(), batch);
+      if (!maybeTell(watcher, batch)) {
+        return;
+      }
     }
+  }
+
+  /** Returns false if the watcher may not hear it, and has ended. */
+  private boolean maybeTell(Watcher watcher, EventBatch batch) {
+    if (!watcher.stream.sink.mayHear(watcher.id, watcher.creation.filter().range())) {
+      // At once: told of progress or of later events, its client would go on from behind these.
+      cancel(watcher.stream, watcher.id);
+      return false;
+    }
+    watcher.tell(seen.revision(), batch);
+    return true;
   }
 
   private void fallBehind(WatchGroup group, long next) {
@@ -315,7 +328,7 @@ public final class WatchHub {
       behind.add(watcher);
     }
     if (piece.batch() != null) {
-      guard(watcher.stream, () -> watcher.tell(seen.revision(), piece.batch()));
+      guard(watcher.stream, () -> maybeTell(watcher, piece.batch()));
     }
     return piece.lookedAt();
   }

@@ -26,7 +26,7 @@ public interface WatchSink {
 
   /**
    * Whether the client may still be told of these keys. Asked before it is; if not, it hears
-   * nothing, and the sink ends the watcher.
+   * nothing, and the watcher is {@linkplain #canceled canceled}.
    */
   default boolean mayHear(long id, KeyRange keys) {
     return true;
@@ -40,7 +40,7 @@ public interface WatchSink {
    */
   void events(long id, long revision, EventBatch batch, boolean mayFragment);
 
-  /** The watcher is no more, because its client said so. */
+  /** The watcher is no more, because its client said so or may not hear it. */
   void canceled(long id, long revision);
 
   /** The watcher is no more: what it was to be told next was given up by this compaction. */

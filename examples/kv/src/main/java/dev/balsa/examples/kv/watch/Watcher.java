@@ -43,8 +43,6 @@ final class Watcher {
 
   void tell(long revision, EventBatch batch) {
     wasTold = true;
-    if (stream.sink.mayHear(id, creation.filter().range())) {
-      stream.sink.events(id, revision, batch, creation.mayFragment());
-    }
+    stream.sink.events(id, revision, batch, creation.mayFragment());
   }
 }

@@ -26,6 +26,7 @@ import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.Event;
 import dev.balsa.examples.kv.proto.HashRequest;
+import dev.balsa.examples.kv.proto.LeaderRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
 import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
 import dev.balsa.examples.kv.proto.LeaseLeasesRequest;
@@ -39,6 +40,7 @@ import dev.balsa.examples.kv.proto.Permission;
 import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
+import dev.balsa.examples.kv.proto.RoleOfUser;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.proto.WatchCreateRequest;
@@ -423,5 +425,28 @@ class RightsTest {
     enableElsewhere();
     member.put("a", "1");
     assertThat(watch.response().getEventsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void anObservationEndsWithTheRightToIt() {
+    member.put("e/1", "for all");
+    enable();
+    var observed =
+        as("alice", member.election)
+            .observe(LeaderRequest.newBuilder().setName(bytes("e")).build());
+    assertThat(observed.next().getKv().getValue()).isEqualTo(bytes("for all"));
+    change(
+        AccountChange.newBuilder()
+            .setRevokeRole(RoleOfUser.newBuilder().setUser("alice").setRole("root")));
+    as("root", member.kv).put(putRequest("e/1", "secret").build());
+    assertThatThrownBy(observed::hasNext).hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void aMemberThatIsBehindLetsNoStrangerObserve() {
+    member.put("e/1", "secret");
+    enableElsewhere();
+    var observed = member.election.observe(LeaderRequest.newBuilder().setName(bytes("e")).build());
+    assertThatThrownBy(observed::hasNext).hasMessageContaining("user name is empty");
   }
 }

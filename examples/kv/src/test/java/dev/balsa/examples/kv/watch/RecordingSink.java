@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.watch;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.examples.kv.proto.Event;
 import dev.balsa.examples.kv.proto.WatchResponse;
+import dev.balsa.examples.kv.store.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,6 +17,7 @@ final class RecordingSink implements WatchSink {
 
   final List<Said> said = new ArrayList<>();
   int room = Integer.MAX_VALUE;
+  boolean mayHear = true;
   boolean breaks;
   boolean hasFailed;
 
@@ -45,6 +47,11 @@ final class RecordingSink implements WatchSink {
   @Override
   public void refused(long revision, String reason) {
     say("refused: " + reason, -1, revision);
+  }
+
+  @Override
+  public boolean mayHear(long id, KeyRange keys) {
+    return mayHear;
   }
 
   @Override

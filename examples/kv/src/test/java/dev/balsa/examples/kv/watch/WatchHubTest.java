@@ -99,6 +99,20 @@ class WatchHubTest {
   }
 
   @Test
+  void whoMayNotHearAnEventEndsBeforeProgressIsTold() {
+    stream.create(creation("a", 0));
+    turnUntilIdle();
+    sink.mayHear = false;
+    put("1", "a");
+    stream.create(creation("a", 1));
+    stream.requestProgress();
+    turnUntilIdle();
+    assertThat(sink.lines())
+        .containsExactly(
+            "created 0 @1", "canceled 0 @2", "created 1 @2", "canceled 1 @2", "progress -1 @2");
+  }
+
+  @Test
   void aWriteWakesNobodyWhereNoStreamIsOpen() {
     hub.turn();
     awakenings = 0;
