@@ -43,12 +43,6 @@ final class Leader implements Role {
   private final Departure departure;
   private long nextHeartbeat;
 
-  /**
-   * Spares {@link #dueAt} the counting. Invariant: at most {@link #quorumLostAt}, which only
-   * another configuration lowers.
-   */
-  private long quorumHoldsUntil;
-
   /** The disk has stalled, and the hand-over that this calls for was tried. */
   private boolean stallNoticed;
 
@@ -140,10 +134,7 @@ final class Leader implements Role {
 
   @Override
   public long dueAt() {
-    if (quorumHoldsUntil < nextHeartbeat) {
-      quorumHoldsUntil = quorumLostAt();
-    }
-    long own = Math.min(nextHeartbeat, quorumHoldsUntil);
+    long own = Math.min(nextHeartbeat, quorumLostAt());
     long handOver = Math.min(Math.min(transfer.dueAt(), departure.dueAt()), stallDueAt());
     long members = Math.min(reconfiguration.dueAt(), replicator.dueAt());
     return Math.min(own, Math.min(handOver, members));
@@ -368,7 +359,6 @@ final class Leader implements Role {
 
   @Override
   public void onMembership() {
-    quorumHoldsUntil = 0;
     replicator.onMembership();
     transfer.onMembership();
     // Fewer may have to answer than before, and all of them may have.
