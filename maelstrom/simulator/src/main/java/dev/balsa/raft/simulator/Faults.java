@@ -77,7 +77,7 @@ public final class Faults {
   }
 
   /** Whether the cluster has to serve again once all is healed. */
-  boolean mustRecover() {
+  public boolean mustRecover() {
     return mustRecover;
   }
 

@@ -8,6 +8,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
+import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
@@ -483,6 +484,20 @@ final class PlantedBugs {
               @Override
               void onArrival(long group, Message message) {
                 if (!(message instanceof RequestVoteResponse)) {
+                  super.onArrival(group, message);
+                }
+              }
+            });
+  }
+
+  /** Member 1 has to be there: the others do not hear each other ask for votes. */
+  static Wiring hangsOnOneMember() {
+    return transports(
+        () ->
+            new MessageBug() {
+              @Override
+              void onArrival(long group, Message message) {
+                if (message.from() == 1 || message.to() == 1 || !(message instanceof RequestVote)) {
                   super.onArrival(group, message);
                 }
               }

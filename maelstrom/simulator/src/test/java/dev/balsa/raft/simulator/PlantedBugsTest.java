@@ -2,10 +2,12 @@
 package dev.balsa.raft.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.spi.StateMachine;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -98,6 +100,19 @@ class PlantedBugsTest {
   @Test
   void aClusterThatCannotElect() {
     expect(PlantedBugs.losesVotes(), Property.LIVENESS);
+  }
+
+  /** With everybody healed it would serve, and nobody would know. */
+  @Test
+  void aClusterThatCannotDoWithoutOneOfItsMembers() {
+    Simulation<Long> simulation =
+        Simulation.of(Ledger::new)
+            .workload(Ledger::put)
+            .faults(Faults.none())
+            .duration(Duration.ofSeconds(3))
+            .wiring(PlantedBugs.hangsOnOneMember());
+    assertThatThrownBy(simulation.seeds(SEEDS)::check)
+        .hasMessageContaining("Liveness: not every member of the healed quorum");
   }
 
   @Test

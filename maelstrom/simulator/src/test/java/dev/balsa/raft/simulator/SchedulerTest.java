@@ -48,6 +48,26 @@ class SchedulerTest {
   }
 
   @Test
+  void whatIsNearAndWhatIsFarHappenInOneOrder() {
+    Chance chance = Chance.ofSeed(2);
+    List<Long> planned = new ArrayList<>();
+    List<Long> happened = new ArrayList<>();
+    for (int i = 0; i < 5_000; i++) {
+      long delay = chance.logUniform(100_000, 50_000_000);
+      long at = scheduler.now() + delay;
+      planned.add(at);
+      scheduler.after(delay, () -> happened.add(at));
+      if (chance.oneIn(2)) {
+        scheduler.runNext(Long.MAX_VALUE);
+      }
+    }
+    while (scheduler.runNext(Long.MAX_VALUE)) {
+      // All of them.
+    }
+    assertThat(happened).isEqualTo(planned.stream().sorted().toList());
+  }
+
+  @Test
   void nothingHappensInThePast() {
     assertThatThrownBy(() -> scheduler.after(-1, () -> {}))
         .isInstanceOf(IllegalArgumentException.class);

@@ -4,7 +4,6 @@ package dev.balsa.raft.wal.sim;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
-import java.io.File;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +43,7 @@ public final class SimulatedFileSystem implements FileSystem {
   /** The smallest unit that a power cut keeps or loses, unless told otherwise, in bytes. */
   public static final int DEFAULT_SECTOR_BYTES = 512;
 
-  private static final String DOT_NAME = File.separator + ".";
+  private static final String DOT_NAME = SimulatedNames.SEPARATOR + ".";
   private static final IoObserver NOBODY = (operation, path, count) -> {};
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(1 << 16).asReadOnlyBuffer();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.sim;
 
-import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,6 +15,9 @@ import java.util.function.UnaryOperator;
 final class SimulatedNames {
   /** Stands for a directory where a file stands for itself. */
   static final Object DIRECTORY = new Object();
+
+  /** What stands between the names of a path. */
+  static final String SEPARATOR = Path.of("").getFileSystem().getSeparator();
 
   private final TreeMap<Path, Object> durable = new TreeMap<>();
   private final TreeMap<Path, Object> cached = new TreeMap<>();
@@ -34,11 +36,10 @@ final class SimulatedNames {
 
   List<String> list(Path directory) {
     List<String> names = new ArrayList<>();
-    String prefix =
-        directory.getParent() == null ? directory.toString() : directory + File.separator;
+    String prefix = directory.getParent() == null ? directory.toString() : directory + SEPARATOR;
     for (Path path : cached.tailMap(directory, false).keySet()) {
       String text = path.toString();
-      if (text.startsWith(prefix) && text.indexOf(File.separatorChar, prefix.length()) < 0) {
+      if (text.startsWith(prefix) && text.indexOf(SEPARATOR, prefix.length()) < 0) {
         names.add(text.substring(prefix.length()));
       }
     }

@@ -63,6 +63,19 @@ class SimulatedFileSystemTest {
   }
 
   @Test
+  void filesAreOpenUntilTheyAreClosedOrThePowerFails() throws IOException {
+    StorageFile first = synced();
+    StorageFile second = disk.openForReading(FILE);
+    assertThat(disk.openFiles()).isEqualTo(2);
+    first.close();
+    first.close();
+    assertThat(disk.openFiles()).isEqualTo(1);
+    loseAll();
+    second.close();
+    assertThat(disk.openFiles()).isZero();
+  }
+
+  @Test
   void whatIsSyncedStaysAndTheRestGoes() throws IOException {
     StorageFile file = synced();
     write(file, 512, bytes(700, 2));

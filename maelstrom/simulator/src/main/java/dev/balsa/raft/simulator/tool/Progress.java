@@ -2,16 +2,20 @@
 package dev.balsa.raft.simulator.tool;
 
 import java.io.PrintWriter;
+import java.time.Duration;
 import java.util.Locale;
 
-/** One line for whoever waits: how far a campaign is. Nothing for what is over at once. */
+/**
+ * For whoever waits: how far a campaign is. One line that is written over on a terminal, one now
+ * and then in a log, and nothing for what is over at once.
+ */
 final class Progress {
-  private static final long EVERY_NANOS = 1_000_000_000L;
-
+  private final boolean isTerminal = System.console() != null;
+  private final long everyNanos = Duration.ofSeconds(isTerminal ? 1 : 10).toNanos();
   private final PrintWriter err;
   private final Campaign campaign;
   private final long end;
-  private long showAt = System.nanoTime() + EVERY_NANOS;
+  private long showAt = System.nanoTime() + everyNanos;
   private boolean isShown;
 
   Progress(PrintWriter err, Campaign campaign, long end) {
@@ -21,24 +25,28 @@ final class Progress {
   }
 
   void show() {
-    if (System.nanoTime() - showAt >= 0) {
-      showAt = System.nanoTime() + EVERY_NANOS;
-      isShown = true;
-      long left = end - campaign.next();
-      double cpuHours = campaign.cpuNanos() / 3.6e12;
-      err.printf(
-          Locale.ROOT,
-          "\rsimulate: seed %d, %d to go, %.2f CPU hours spent, %.1f left ",
-          campaign.next() - 1,
-          left,
-          cpuHours,
-          cpuHours / campaign.report().seeds() * left);
-      err.flush();
+    if (System.nanoTime() - showAt < 0) {
+      return;
     }
+    showAt = System.nanoTime() + everyNanos;
+    isShown = true;
+    err.printf(isTerminal ? "\r%-79s" : "%s%n", line());
+    err.flush();
+  }
+
+  private String line() {
+    double seedsPerSecond = campaign.report().seeds() * 1e9 / Math.max(1, campaign.cpuNanos());
+    return String.format(
+        Locale.ROOT,
+        "simulate: seed %d, %.1f seeds/s, %.1f virtual hours, %.0f CPU minutes to go",
+        campaign.next() - 1,
+        seedsPerSecond,
+        campaign.report().virtualNanos() / 3.6e12,
+        Math.ceil((end - campaign.next()) / seedsPerSecond / 60));
   }
 
   void end() {
-    if (isShown) {
+    if (isShown && isTerminal) {
       err.println();
     }
   }

@@ -13,10 +13,17 @@ import java.util.stream.Collectors;
  * @param seed from which everything else follows
  * @param members how many there are
  * @param seconds how many virtual seconds of faults
+ * @param mustRecover whether the faults spare a quorum
  * @param property what was broken
  */
 record RegressionTest(
-    String packageName, String subject, long seed, int members, long seconds, String property) {
+    String packageName,
+    String subject,
+    long seed,
+    int members,
+    long seconds,
+    boolean mustRecover,
+    String property) {
   /** A test with these faults. */
   String source(List<String> strikes) {
     String name = "Seed" + Long.toUnsignedString(seed) + "Test";
@@ -43,7 +50,7 @@ record RegressionTest(
         "  void keepsItsPromises() {",
         "    Faults faults =",
         "        Faults.exactly(",
-        schedule + ");",
+        schedule + (mustRecover ? ");" : ").beyondRecovery();"),
         "    SeedResult result =",
         "        Simulation.of(" + subject + ")",
         "            .members(" + members + ")",

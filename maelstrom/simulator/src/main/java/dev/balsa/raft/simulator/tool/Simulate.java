@@ -329,14 +329,16 @@ public final class Simulate implements Callable<Integer> {
   private Path minimize(SeedResult failed) throws IOException {
     String property = failed.violation().substring(0, failed.violation().indexOf(':'));
     Profile profile = profile(failed.seed());
+    boolean mustRecover = profile.faults().mustRecover();
     int[] runs = new int[1];
     Minimizer minimizer =
         new Minimizer(
             strikes -> {
               err().print("\rsimulate: run " + ++runs[0] + ", " + strikes.size() + " faults   ");
               err().flush();
+              Faults faults = Faults.exactly(strikes.toArray(String[]::new));
               SeedResult result =
-                  simulation(profile, Faults.exactly(strikes.toArray(String[]::new)))
+                  simulation(profile, mustRecover ? faults : faults.beyondRecovery())
                       .run(failed.seed());
               return result.violation() != null && result.violation().startsWith(property + ":");
             });
@@ -351,6 +353,7 @@ public final class Simulate implements Callable<Integer> {
             failed.seed(),
             profile.members(),
             duration(profile).toSeconds(),
+            mustRecover,
             property);
     Files.writeString(file, test.source(shortest));
     return file;

@@ -27,9 +27,17 @@ class MinimizerTest {
   }
 
   @Test
+  void faultsWithoutMercyStaySo() {
+    assertThat(
+            new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, false, "Durability")
+                .source(List.of("rot 1 2 0003")))
+        .contains(").beyondRecovery();");
+  }
+
+  @Test
   void theTestNamesEachFault() {
     String source =
-        new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, "Durability")
+        new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, true, "Durability")
             .source(List.of("crash 1 2 0003"));
     assertThat(source).contains("class Seed7Test").contains("\"crash 1 2 0003\");").contains("7L");
   }
