@@ -382,9 +382,14 @@ final class SimulatedMember<R> implements SimulatedNetwork.Endpoint {
       requireDamage("stopped", cause);
     }
     crashing = true;
-    // Once all is healed nobody starts it again; and never one that was refused, for each start
-    // counts, and in the end there would be more of them than the peers have seen.
-    stopped = !world.isOpen() || disk.isForeign();
+    // Once all is healed nobody tries a damaged disk again; and never one that was refused, for
+    // each
+    // start counts, and in the end there would be more of them than the peers have seen.
+    stopped = !world.isOpen() && disk.isDoubtful() || disk.isForeign();
+    if (!world.isOpen()) {
+      // An I/O may have failed just before the healing, and the nemesis starts nobody any more.
+      world.scheduler().after(0, this::start);
+    }
     if (disk.isForeign()) {
       world.marks().onRefused();
     }
