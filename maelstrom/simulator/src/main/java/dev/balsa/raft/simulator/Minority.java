@@ -33,6 +33,10 @@ final class Minority<R> {
   Minority(World<R> world) {
     this.world = world;
     this.chance = world.chance().fork("minority");
+    if (world.nemesis().strikes().isEmpty()) {
+      // Who has asked for no faults gets none.
+      return;
+    }
     for (SimulatedMember<?> any : Victims.shuffled(world, chance)) {
       SimulatedMember<R> member = world.member(any.id());
       if (world.isSound(member.id())

@@ -108,7 +108,7 @@ class PlantedBugsTest {
     Simulation<Long> simulation =
         Simulation.of(Ledger::new)
             .workload(Ledger::put)
-            .faults(Faults.none())
+            .faults(Faults.exactly("delay 0 1000000 1"))
             .duration(Duration.ofSeconds(3))
             .wiring(PlantedBugs.hangsOnOneMember());
     assertThatThrownBy(simulation.seeds(SEEDS)::check)

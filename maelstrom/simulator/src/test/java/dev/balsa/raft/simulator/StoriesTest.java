@@ -10,6 +10,7 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.ProtobufMessageCodec;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
 import java.nio.ByteBuffer;
@@ -54,7 +55,17 @@ class StoriesTest {
     "crash-at-snapshot, 3"
   })
   void theClusterLivesThrough(String story, int members) {
-    assertThat(succeededIn(story, members, 1)).isGreaterThan(150);
+    assertThat(succeededIn(story, members, guardedSeed())).isGreaterThan(150);
+  }
+
+  /** One with pre-vote and check-quorum: without them a cluster owes nothing in some stories. */
+  private static long guardedSeed() {
+    for (long seed = 1; ; seed++) {
+      NodeOptions options = Settings.draw(Chance.ofSeed(seed));
+      if (options.preVote() && options.checkQuorum()) {
+        return seed;
+      }
+    }
   }
 
   /** And serves some: each message has an even chance to get lost, and its answer another. */
