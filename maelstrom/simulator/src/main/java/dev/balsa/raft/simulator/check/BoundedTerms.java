@@ -14,7 +14,7 @@ import java.util.BitSet;
  * back with a term that deposes the leader (dissertation, section 9.6).
  */
 public final class BoundedTerms implements Checker {
-  /** What a member has heard since its role changed last. */
+  /** What a member has heard in its term. */
   private static final class Support {
     private final BitSet preVotes = new BitSet();
     private boolean isAsked;
@@ -66,7 +66,9 @@ public final class BoundedTerms implements Checker {
           member + " begins term " + now.term() + " without the pre-votes of a quorum");
     }
     highest = Math.max(highest, now.term());
-    support.put(member, new Support());
+    if (now.term() != before.term()) {
+      support.put(member, new Support());
+    }
   }
 
   private boolean isSupported(Observed member, NodeView view) {

@@ -113,6 +113,15 @@ class CoreRulesTest {
   }
 
   @Test
+  void preVotesOutlastAVoteForAnother() {
+    become(RoleType.PRE_CANDIDATE, 0);
+    hear(new RequestVoteResponse(FROM_TWO, 1, true, true, EntryId.ZERO));
+    trace(new TraceEvent.RoleChanged(0, 3, RoleType.PRE_CANDIDATE, 0));
+    become(RoleType.CANDIDATE, 1);
+    breaks(Property.BOUNDED_TERMS, () -> become(RoleType.CANDIDATE, 2));
+  }
+
+  @Test
   void aLeadersWordIsGoodForOneTerm() {
     hear(new TimeoutNow(FROM_TWO, 0));
     become(RoleType.CANDIDATE, 1);
