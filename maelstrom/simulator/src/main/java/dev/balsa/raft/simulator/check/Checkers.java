@@ -80,7 +80,7 @@ public final class Checkers implements Checker {
       onSaid(member, view, sent.message());
     } else if (event instanceof TraceEvent.Received received) {
       onReceived(member, view, received.message());
-    } else {
+    } else if (!(event instanceof TraceEvent.RoleChanged now && view.leadsOn(now))) {
       onChange(member, view, event);
       view.on(event);
     }

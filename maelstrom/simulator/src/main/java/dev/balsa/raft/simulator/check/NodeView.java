@@ -108,6 +108,11 @@ public final class NodeView implements TraceSink {
     membership = started.membership();
   }
 
+  /** Whether this tells of the leadership that it has already, and of no new one. */
+  boolean leadsOn(TraceEvent.RoleChanged now) {
+    return isLeader() && now.role() == role && now.term() == term;
+  }
+
   /** Whether anything is different from when this was asked last. */
   public boolean takeChanged() {
     boolean was = changed;

@@ -25,7 +25,7 @@ final class Hunt {
 
   private static final long SEEDS = 1_000_000;
 
-  /** A run that says nothing for so long hangs: the longest story takes ten seconds or so. */
+  /** A run that says nothing for so long hangs: it speaks every ten seconds. */
   private static final Duration LONGEST_SILENCE = Duration.ofSeconds(60);
 
   private static final long LOOK_MILLIS = 100;
@@ -90,6 +90,8 @@ final class Hunt {
         directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path"),
         "dev.balsa.raft.simulator.tool.Simulate",
         "--profile=" + profile,
+        // The few stories that last longer would use up the time of all others.
+        "--duration=60",
         "--first-seed=" + FIRST_SEED,
         "--seeds=" + seeds);
   }
