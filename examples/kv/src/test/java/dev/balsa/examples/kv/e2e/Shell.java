@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.e2e;
 
-import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -12,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -59,9 +59,10 @@ final class Shell {
   /** Stock etcdctl with this on its standard input. */
   static Output feedEtcdctl(String endpoints, String input, String... words) {
     List<String> command = new ArrayList<>(List.of("env", "ETCDCTL_API=3", "etcdctl"));
-if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user="))) {
-// A password takes long to check, on purpose, and how long is the machine's affair.
-command.add("--dial-timeout=10s"); }
+    if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user="))) {
+      // A password takes long to check, on purpose, and how long is the machine's affair.
+      command.add("--dial-timeout=10s");
+    }
     command.add("--endpoints=" + endpoints);
     command.addAll(List.of(words));
     return feed(Path.of(""), input, command.toArray(String[]::new));
