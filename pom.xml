@@ -67,6 +67,7 @@
     <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
     <maven-dependency-plugin.version>3.8.1</maven-dependency-plugin.version>
+    <maven-antrun-plugin.version>3.1.0</maven-antrun-plugin.version>
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
@@ -77,6 +78,11 @@
 
     <!-- Newer JDKs ask that native access be granted by name; 17 knows the flag too. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED</test.jvm.args>
+    <!-- So many test classes run at once, each in a JVM of its own; -Dtest.forks=1 keeps their output apart. -->
+    <test.forks>2</test.forks>
+    <!-- For JVMs that run through much code and end before the optimising compiler has paid for itself. -->
+    <quick.compiler>-XX:TieredStopAtLevel=1</quick.compiler>
+    <test.compiler/>
     <!-- Set by JaCoCo in the modules that measure coverage. -->
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
@@ -280,7 +286,13 @@
           <configuration>
             <!-- Tests run on the class path: they look into packages that the modules do not export. -->
             <useModulePath>false</useModulePath>
-            <argLine>@{coverage.agent} ${test.jvm.args}</argLine>
+            <argLine>@{coverage.agent} ${test.jvm.args} -XX:+UseSerialGC ${test.compiler}</argLine>
+            <forkCount>${test.forks}</forkCount>
+            <systemPropertyVariables>
+              <test.forks>${test.forks}</test.forks>
+              <!-- Without the zero Maven would take it for a property of its own, which is not set. -->
+              <test.fork>0${surefire.forkNumber}</test.fork>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <configurationParameters>
@@ -289,6 +301,11 @@
               </configurationParameters>
             </properties>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <version>${maven-antrun-plugin.version}</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -335,30 +352,13 @@
           <failOnWarnings>true</failOnWarnings>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
+          <additionalJOption>-J${quick.compiler}</additionalJOption>
         </configuration>
         <executions>
           <execution>
             <id>attach-javadocs</id>
             <goals>
               <goal>jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- What each module is made of, beside its jar (classifier cyclonedx). -->
-      <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>${cyclonedx-maven-plugin.version}</version>
-        <configuration>
-          <outputFormat>json</outputFormat>
-        </configuration>
-        <executions>
-          <execution>
-            <id>attach-components</id>
-            <phase>package</phase>
-            <goals>
-              <goal>makeBom</goal>
             </goals>
           </execution>
         </executions>
@@ -390,4 +390,31 @@
     </plugins>
   </build>
 
+  <profiles>
+    <!-- What each module is made of, beside its jar (classifier cyclonedx). -->
+    <profile>
+      <id>sbom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>${cyclonedx-maven-plugin.version}</version>
+            <configuration>
+              <outputFormat>json</outputFormat>
+            </configuration>
+            <executions>
+              <execution>
+                <id>attach-components</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -156,6 +156,7 @@
             </goals>
             <configuration>
               <groups>e2e</groups>
+              <argLine>${test.jvm.args} -XX:+UseSerialGC ${quick.compiler}</argLine>
               <skip>${skipE2e}</skip>
               <reportsDirectory>${project.build.directory}/e2e-reports</reportsDirectory>
             </configuration>
@@ -176,6 +177,28 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- End-to-end tests start members by the hundred. -->
+            <id>archive-classes</id>
+            <phase>pre-integration-test</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${skipE2e}</skip>
+              <target>
+                <exec executable="${project.basedir}/src/test/bin/member" osfamily="unix" failonerror="true">
+                  <arg value="--archive-classes"/>
+                </exec>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -16,6 +16,7 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
+    <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 
   <dependencies>
@@ -57,7 +58,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.1.0</version>
         <executions>
           <execution>
             <!-- A run of the node leaves its classes as the JVM has them in memory: five nodes that start at once take half as long. -->

@@ -104,23 +104,20 @@ balsa_maven() {
   # Stamped with the time at which the build began: what was saved meanwhile is newer.
   balsa_take "$1" "$started"
   rm -f -- "$started"
-  if [ "$1" = examples/kv ]; then
-    balsa_archive_classes
-  fi
 }
 
-# balsa_archive_classes: a member that starts and stops leaves its classes as the JVM has them in memory; with them others
-# start in two thirds of the time. Who does without them loses nothing but that, so nothing here is an error.
+# balsa_archive_classes CLASS_PATH ARCHIVE: keeps the classes that a key-value member loads as the JVM has them in memory;
+# with them others start for half the CPU time. Who does without them loses nothing but that, so nothing here is an error.
 balsa_archive_classes() (
-  run="$BALSA_ROOT/examples/kv/target/run"
+  rm -f -- "$2"
   data=$(mktemp -d)
   member=
   # What runs in the background hears nothing of Ctrl-C.
   trap 'kill $member 2>/dev/null || true; rm -rf -- "$data"' EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
-  "$BALSA_JAVA" -XX:ArchiveClassesAtExit="$run/classes.new" -Xlog:disable --enable-native-access=ALL-UNNAMED \
-    -cp "$(balsa_class_path examples/kv)" dev.balsa.examples.kv.Main --name archive --data-dir "$data/member" \
+  "$BALSA_JAVA" -XX:DumpLoadedClassList="$data/classes" -XX:TieredStopAtLevel=1 -Xlog:disable --enable-native-access=ALL-UNNAMED \
+    -cp "$1" dev.balsa.examples.kv.Main --name archive --data-dir "$data/member" \
     --listen-client-urls http://127.0.0.1:0 --advertise-client-urls http://127.0.0.1:1 \
     --listen-peer-urls http://127.0.0.1:0 --initial-advertise-peer-urls http://127.0.0.1:1 \
     --initial-cluster archive=http://127.0.0.1:1 >"$data/log" 2>&1 8<&- &
@@ -133,8 +130,20 @@ balsa_archive_classes() (
   done
   kill "$member" 2>/dev/null || true
   wait "$member" 2>/dev/null || true
-  mv -- "$run/classes.new" "$run/classes.jsa" 2>/dev/null || true
+  if "$BALSA_JAVA" -Xshare:dump -XX:SharedClassListFile="$data/classes" -XX:SharedArchiveFile="$2.new" \
+    --enable-native-access=ALL-UNNAMED -cp "$1" >"$data/log" 2>&1 8<&-; then
+    mv -f -- "$2.new" "$2"
+  fi
 )
+
+# balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
+# that it does not fit goes without, and has nothing to say of that.
+balsa_exec_with_archive() {
+  local options=(--enable-native-access=ALL-UNNAMED -Xshare:auto)
+  [ ! -e "$1" ] || options+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
+  shift
+  exec "$BALSA_JAVA" "${options[@]}" "$@"
+}
 
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the
 # file REFERENCE, or now.
@@ -145,4 +154,7 @@ balsa_take() {
   cp -- "$target"/main/*.jar "$target"/lib/*.jar "$target/run.new/"
   mv -- "$target/run.new" "$target/run"
   touch ${2:+-r "$2"} -- "$target/run/built"
+  if [ "$1" = examples/kv ]; then
+    balsa_archive_classes "$(balsa_class_path "$1")" "$target/run/classes.jsa"
+  fi
 }

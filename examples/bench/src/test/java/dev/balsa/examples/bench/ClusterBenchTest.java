@@ -42,10 +42,7 @@ class ClusterBenchTest {
     endpoint = "127.0.0.1:" + clientPort;
     member =
         new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                "dev.balsa.examples.kv.Main",
+                LocalClustersTest.MEMBER.toString(),
                 "--name=one",
                 "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=http://" + endpoint,

@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,20 +19,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("e2e")
 @Timeout(300)
 class LocalClustersTest {
+  static final Path MEMBER = Path.of("../kv/src/test/bin/member").toAbsolutePath();
+
   @TempDir private Path directory;
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
-  private Path program;
-
-  @BeforeEach
-  void writeProgram() throws IOException {
-    program = directory.resolve("member");
-    Files.writeString(
-        program,
-        "#!/bin/sh\nexec '%s/bin/java' -XX:TieredStopAtLevel=1 -cp '%s' dev.balsa.examples.kv.Main \"$@\"\n"
-            .formatted(System.getProperty("java.home"), System.getProperty("java.class.path")));
-    assertThat(program.toFile().setExecutable(true)).isTrue();
-  }
+  private Path program = MEMBER;
 
   private int run(String command, String... options) {
     List<String> line = new ArrayList<>(List.of(command, "--program=" + program));
@@ -64,7 +55,9 @@ class LocalClustersTest {
 
   @Test
   void aProgramThatEndsIsReportedWithItsLastWords() throws IOException {
+    program = directory.resolve("member");
     Files.writeString(program, "#!/bin/sh\necho no such flag\nexit 3\n");
+    assertThat(program.toFile().setExecutable(true)).isTrue();
     assertThat(run("failover")).isEqualTo(1);
     assertThat(err.toString()).contains("member has ended; it said: no such flag");
   }

@@ -22,11 +22,7 @@ class KeyValueTest {
   @TempDir private Path store;
 
   private int run(CommandLine line, String arguments) throws Exception {
-    Path program =
-        Programs.java(
-            store.resolve("member"),
-            System.getProperty("java.class.path"),
-            "dev.balsa.examples.kv.Main");
+    Path program = Path.of("../../examples/kv/src/test/bin/member").toAbsolutePath();
     String all = "test-kv --node-count 3 --program " + program + " --store " + store + " ";
     return line.execute((all + arguments).split(" "));
   }

@@ -7,14 +7,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes as processes, and wrong ones; the command as a user runs it. */
 @Tag("e2e")
@@ -22,27 +18,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MaelstromTest {
   @TempDir private Path store;
 
-  private int run(String bin, String workload, String... more) {
-    List<String> arguments = new ArrayList<>(List.of("test", "-w", workload, "--bin", bin));
-    arguments.addAll(List.of("--node-count", "3", "--store", store.toString()));
-    arguments.addAll(List.of(more));
-    return Main.commandLine().execute(arguments.toArray(String[]::new));
-  }
-
-  private static String node() {
-    return Path.of("../bin/maelstrom-node").toAbsolutePath().normalize().toString();
-  }
-
-  private JsonNode results(String workload) throws IOException {
-    Path file = store.resolve(workload).resolve("latest").resolve("results.json");
-    return Json.MAPPER.readTree(file.toFile());
-  }
-
   @Test
   void aCorrectNodeIsValidUnderFaults() throws Exception {
     int code =
-        run(
-            node(),
+        Runs.run(
+            store,
+            Runs.node(),
             "lin-kv",
             "--concurrency",
             "2n",
@@ -58,7 +39,7 @@ class MaelstromTest {
             "5",
             "--latency-dist",
             "exponential");
-    JsonNode results = results("lin-kv");
+    JsonNode results = Runs.results(store, "lin-kv");
     assertThat(code).as(results.toPrettyString()).isZero();
     assertThat(results.at("/stats/ok-count").asInt()).isPositive();
     assertThat(results.get("nemesis")).hasSizeGreaterThan(1);
@@ -75,8 +56,9 @@ class MaelstromTest {
   @Test
   void aCorrectNodeIsValidWithBadDisksAndOtherVoters() throws Exception {
     int code =
-        run(
-            node(),
+        Runs.run(
+            store,
+            Runs.node(),
             "lin-kv",
             "--concurrency",
             "2n",
@@ -88,7 +70,7 @@ class MaelstromTest {
             "slow-disk,full-disk,membership,power-cut",
             "--nemesis-interval",
             "1.5");
-    JsonNode results = results("lin-kv");
+    JsonNode results = Runs.results(store, "lin-kv");
     assertThat(code).as(results.toPrettyString()).isZero();
     assertThat(results.get("nemesis")).as("valid? and the four").hasSize(5);
   }
@@ -96,33 +78,25 @@ class MaelstromTest {
   /** Who does not know such requests is not made to look tested by them. */
   @Test
   void aNodeWhoseDiskCannotBeTroubledIsRefusedThat() throws Exception {
-    assertThat(run(wrongNode(), "lin-kv", "--nemesis", "partition,full-disk")).isEqualTo(2);
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "echo",
-        "unique-ids",
-        "broadcast",
-        "g-set",
-        "g-counter",
-        "pn-counter",
-        "kafka",
-        "txn-list-append",
-        "txn-rw-register"
-      })
-  void allWorkloadsAreServed(String workload) throws Exception {
-    int code = run(node(), workload, "--rate", "40", "--time-limit", "8", "--recovery-time", "0.5");
-    assertThat(code).as(results(workload).toPrettyString()).isZero();
+    assertThat(Runs.run(store, wrongNode(), "lin-kv", "--nemesis", "partition,full-disk"))
+        .isEqualTo(2);
   }
 
   @Test
   void anUnreplicatedNodeIsFound() throws Exception {
     int code =
-        run(wrongNode(), "lin-kv", "--rate", "100", "--time-limit", "4", "--availability", "0.1");
+        Runs.run(
+            store,
+            wrongNode(),
+            "lin-kv",
+            "--rate",
+            "100",
+            "--time-limit",
+            "4",
+            "--availability",
+            "0.1");
     assertThat(code).isEqualTo(1);
-    assertThat(results("lin-kv").at("/workload/failure").asText())
+    assertThat(Runs.results(store, "lin-kv").at("/workload/failure").asText())
         .contains("there is no place for");
     assertThat(store.resolve("lin-kv").resolve("latest").resolve("failure.html")).exists();
   }
@@ -131,8 +105,9 @@ class MaelstromTest {
   @Test
   void whatFailsIsNotAvailable() throws Exception {
     int code =
-        run(
-            node(),
+        Runs.run(
+            store,
+            Runs.node(),
             "echo",
             "--rate",
             "50",
@@ -144,7 +119,7 @@ class MaelstromTest {
             "1",
             "--availability",
             "total");
-    JsonNode results = results("echo");
+    JsonNode results = Runs.results(store, "echo");
     assertThat(code).as(results.toPrettyString()).isEqualTo(1);
     assertThat(results.at("/availability/valid?").asBoolean(true)).isFalse();
     assertThat(results.at("/workload/valid?").asBoolean()).isTrue();
@@ -160,12 +135,13 @@ class MaelstromTest {
 
   @Test
   void whatDoesNotStartIsSaidSo() {
-    assertThat(run("/bin/true", "lin-kv")).isEqualTo(2);
-    assertThat(run("/no/such/file", "lin-kv")).isEqualTo(2);
-    assertThat(run(node(), "lin")).isEqualTo(2);
-    assertThat(run(node(), "lin-kv", "--nemesis", "rain")).isEqualTo(2);
-    assertThat(run(node(), "lin-kv", "--concurrency", "n")).isEqualTo(2);
-    assertThat(run(node(), "lin-kv", "--availability", "most")).isEqualTo(2);
-    assertThat(run(node(), "txn-list-append", "--consistency-models", "causal")).isEqualTo(2);
+    assertThat(Runs.run(store, "/bin/true", "lin-kv")).isEqualTo(2);
+    assertThat(Runs.run(store, "/no/such/file", "lin-kv")).isEqualTo(2);
+    assertThat(Runs.run(store, Runs.node(), "lin")).isEqualTo(2);
+    assertThat(Runs.run(store, Runs.node(), "lin-kv", "--nemesis", "rain")).isEqualTo(2);
+    assertThat(Runs.run(store, Runs.node(), "lin-kv", "--concurrency", "n")).isEqualTo(2);
+    assertThat(Runs.run(store, Runs.node(), "lin-kv", "--availability", "most")).isEqualTo(2);
+    assertThat(Runs.run(store, Runs.node(), "txn-list-append", "--consistency-models", "causal"))
+        .isEqualTo(2);
   }
 }

@@ -60,12 +60,15 @@ class ServiceTest {
   @Test
   void aMachineThatIsTheSameEverywhereAndWrong() {
     SimulationFailure failure =
-        failure(Simulation.of(new LedgerService(Miscounting::new)).faults(Faults.none()));
+        failure(
+            Simulation.of(new LedgerService(Miscounting::new))
+                .faults(Faults.none())
+                .firstSeed(8_000));
     assertThat(failure)
         .hasMessageContaining(Property.LINEARIZABILITY + ": on ")
         .hasMessageContaining("there is no place for")
-        .hasMessageContaining("history in target/simulation/1.html");
-    assertThat(Path.of("target", "simulation", "1.html")).content().contains("<svg");
+        .hasMessageContaining("history in target/simulation/8000.html");
+    assertThat(Path.of("target", "simulation", "8000.html")).content().contains("<svg");
     assertThat(Simulation.of(Miscounting::new).workload(Ledger::put).run(1).violation()).isNull();
   }
 

@@ -107,6 +107,8 @@ class SimulationTest {
         Simulation.of(PlantedBugs.Forgetful::new)
             .workload(Ledger::put)
             .faults(Faults.powerCuts())
+            // Files are named by their seed, and tests that run meanwhile fail at the first ones.
+            .firstSeed(7_000)
             .seeds(20);
     SimulationFailure failure = catchThrowableOfType(SimulationFailure.class, simulation::check);
     SeedResult result = failure.result();

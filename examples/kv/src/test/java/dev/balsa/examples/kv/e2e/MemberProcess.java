@@ -3,7 +3,6 @@ package dev.balsa.examples.kv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -101,7 +100,7 @@ public final class MemberProcess {
   }
 
   /**
-   * The member's program: this class path's, or, to see whether the tests ask for no more than etcd
+   * The member's program: the packaged one, or, to see whether the tests ask for no more than etcd
    * gives, the command named by the system property {@code balsa.e2e.member}.
    */
   static List<String> program() {
@@ -109,18 +108,7 @@ public final class MemberProcess {
     if (other != null) {
       return List.of(other.split(" "));
     }
-    String java =
-        System.getProperty("java.home") + File.separator + "bin" + File.separator + "java";
-    return List.of(
-        java,
-        "-XX:+UseSerialGC",
-        // Most live for seconds: compiling thoroughly would take longer than it could save.
-        "-XX:TieredStopAtLevel=1",
-        "-Xshare:auto",
-        "--enable-native-access=ALL-UNNAMED",
-        "-cp",
-        System.getProperty("java.class.path"),
-        "dev.balsa.examples.kv.Main");
+    return List.of(Project.root().resolve("examples/kv/src/test/bin/member").toString());
   }
 
   /** Runs the program with these words, and waits for its end. */

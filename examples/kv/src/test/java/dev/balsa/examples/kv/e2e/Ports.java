@@ -15,8 +15,13 @@ import java.util.concurrent.atomic.AtomicInteger;
  * attempt to that very port.
  */
 public final class Ports {
-  private static final int LOWEST = 12_000;
-  private static final int HIGHEST = 32_000;
+  /** JVMs that run tests side by side share out the ports: a dead member's look free to others. */
+  private static final int FORKS = Math.max(1, Integer.getInteger("test.forks", 1));
+
+  private static final int SHARE = 20_000 / FORKS;
+  private static final int LOWEST =
+      12_000 + Integer.parseInt(System.getProperty("test.fork", "0")) % FORKS * SHARE;
+  private static final int HIGHEST = LOWEST + SHARE;
 
   /** Never the same twice in one JVM, and another place in another JVM. */
   private static final AtomicInteger NEXT =
