@@ -16,6 +16,7 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
+    <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 
   <dependencies>

@@ -139,10 +139,10 @@ balsa_archive_classes() (
 # balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
 # that it does not fit goes without, and has nothing to say of that.
 balsa_exec_with_archive() {
-  local options=(--enable-native-access=ALL-UNNAMED -Xshare:auto)
-  [ ! -e "$1" ] || options+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
+  local sharing=(--enable-native-access=ALL-UNNAMED -Xshare:auto)
+  [ ! -e "$1" ] || sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
   shift
-  exec "$BALSA_JAVA" "${options[@]}" "$@"
+  exec "$BALSA_JAVA" "${sharing[@]}" "$@"
 }
 
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the

@@ -61,7 +61,8 @@ final class Shell {
     List<String> command = new ArrayList<>(List.of("env", "ETCDCTL_API=3", "etcdctl"));
     if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user="))) {
       // A password takes long to check, on purpose, and how long is the machine's affair.
-      command.add("--dial-timeout=10s");
+      // etcdctl counts the login against both of these.
+      command.addAll(List.of("--dial-timeout=20s", "--command-timeout=20s"));
     }
     command.add("--endpoints=" + endpoints);
     command.addAll(List.of(words));
