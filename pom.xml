@@ -50,6 +50,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.21.0</jackson.version>
+    <spring-security.version>7.2.0</spring-security.version>
     <jmh.version>1.37</jmh.version>
 
     <!-- What the tests need -->
@@ -142,6 +143,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.security</groupId>
+        <artifactId>spring-security-crypto</artifactId>
+        <version>${spring-security.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

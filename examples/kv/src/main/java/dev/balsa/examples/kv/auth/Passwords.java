@@ -3,54 +3,68 @@ package dev.balsa.examples.kv.auth;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
-import java.util.Arrays;
+import java.util.Base64;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
+import org.springframework.security.crypto.bcrypt.BCrypt;
 
 /**
  * Passwords as they are kept: who has such a hash can only try one guess after the other, and each
  * takes some time.
+ *
+ * <p>The hash is bcrypt, which is plain arithmetic, and nearly as fast on a JVM that has just
+ * started as later. The platform's own PBKDF2 takes ten times its due until the optimising compiler
+ * gets to it, and so longer than clients wait for a login.
  */
 public final class Passwords {
-  private static final String ALGORITHM = "PBKDF2WithHmacSHA512";
+  /** The logarithm of the rounds, as etcd's. Stands with each hash, so that it can grow. */
+  private static final int COST = 10;
 
-  /** As recommended for this algorithm. Stands with each hash, so that it can grow. */
-  private static final int ROUNDS = 210_000;
+  /** A hash begins with its version, cost and salt. */
+  private static final int SETTING_CHARS = 29;
 
-  private static final int SALT_BYTES = 16;
-  private static final int HASH_BYTES = 32;
-  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final int PBKDF2_SALT_BYTES = 16;
+  private static final int PBKDF2_HASH_BYTES = 32;
 
   private Passwords() {}
 
-  /** Hashes a new password. Takes a good part of a second. */
+  /** Hashes a new password. Takes about a tenth of a second. */
   public static ByteString hash(String password) {
-    byte[] salt = new byte[SALT_BYTES];
-    RANDOM.nextBytes(salt);
-    return hash(password, ROUNDS, salt);
-  }
-
-  private static ByteString hash(String password, int rounds, byte[] salt) {
-    try {
-      PBEKeySpec spec =
-          new PBEKeySpec(password.toCharArray(), salt, rounds, HASH_BYTES * Byte.SIZE);
-      byte[] hash = SecretKeyFactory.getInstance(ALGORITHM).generateSecret(spec).getEncoded();
-      spec.clearPassword();
-      ByteBuffer kept = ByteBuffer.allocate(Integer.BYTES + SALT_BYTES + HASH_BYTES);
-      return ByteString.copyFrom(kept.putInt(rounds).put(salt).put(hash).flip());
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("every Java platform has " + ALGORITHM, e);
-    }
+    return ByteString.copyFromUtf8(bcrypt(password, BCrypt.gensalt(COST)));
   }
 
   /** Whether it is that password. Takes as long as to hash it. */
   public static boolean isRight(String password, ByteString hash) {
-    byte[] kept = hash.toByteArray();
-    int rounds = ByteBuffer.wrap(kept).getInt();
-    byte[] salt = Arrays.copyOfRange(kept, Integer.BYTES, Integer.BYTES + SALT_BYTES);
-    return MessageDigest.isEqual(hash(password, rounds, salt).toByteArray(), kept);
+    if (hash.byteAt(0) != '$') {
+      return isRightByPbkdf2(password, hash.asReadOnlyByteBuffer());
+    }
+    String again = bcrypt(password, hash.substring(0, SETTING_CHARS).toStringUtf8());
+    return MessageDigest.isEqual(again.getBytes(StandardCharsets.UTF_8), hash.toByteArray());
+  }
+
+  /** Of a salted digest, for bcrypt reads no more than 72 bytes. */
+  private static String bcrypt(String password, String setting) {
+    byte[] digest =
+        Tokens.signature(
+            password.getBytes(StandardCharsets.UTF_8), ByteString.copyFromUtf8(setting));
+    return BCrypt.hashpw(Base64.getEncoder().encode(digest), setting);
+  }
+
+  /** Earlier versions kept rounds, salt and hash; their data directories and backups still do. */
+  private static boolean isRightByPbkdf2(String password, ByteBuffer kept) {
+    int rounds = kept.getInt();
+    byte[] salt = new byte[PBKDF2_SALT_BYTES];
+    byte[] hash = new byte[PBKDF2_HASH_BYTES];
+    kept.get(salt).get(hash);
+    PBEKeySpec spec = new PBEKeySpec(password.toCharArray(), salt, rounds, hash.length * Byte.SIZE);
+    try {
+      SecretKeyFactory factory = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA512");
+      return MessageDigest.isEqual(factory.generateSecret(spec).getEncoded(), hash);
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("every Java platform has PBKDF2", e);
+    }
   }
 }

@@ -37,7 +37,7 @@ final class Logins {
   }
 
   /**
-   * Whether that is the password of this user. Takes a good part of a second.
+   * Whether that is the password of this user. Takes about a tenth of a second.
    *
    * @param user null if there is none of that name
    */

@@ -15,6 +15,25 @@ class PasswordsTest {
     assertThat(Passwords.isRight("", hash)).isFalse();
   }
 
+  @Test
+  void allOfALongPasswordCounts() {
+    String beginning = "long ".repeat(40);
+    ByteString hash = Passwords.hash(beginning + "one");
+    assertThat(Passwords.isRight(beginning + "one", hash)).isTrue();
+    assertThat(Passwords.isRight(beginning + "other", hash)).isFalse();
+  }
+
+  @Test
+  void whatAnEarlierVersionHasHashedIsStillGood() {
+    ByteString hash =
+        ByteString.fromHex(
+            "000003e8"
+                + "000102030405060708090a0b0c0d0e0f"
+                + "5e9c74ed68d5c78bc222fae60518fcb8ea1556d1aa26ab54bf62796e18b3490b");
+    assertThat(Passwords.isRight("correct horse", hash)).isTrue();
+    assertThat(Passwords.isRight("correct horsE", hash)).isFalse();
+  }
+
   /** Or a list of hashes would tell who has the same, and one guess would be tried on all. */
   @Test
   void equalPasswordsHaveOtherHashes() {

@@ -17,9 +17,6 @@ final class Call {
   /** Longer than a member tries to do what it was asked for. */
   private static final long PATIENCE_SECONDS = 12;
 
-  /** A password is hashed before that: ten times as slowly until the JVM has compiled it. */
-  private static final long PASSWORD_PATIENCE_SECONDS = 60;
-
   private final MethodDescriptor<Message, Message> method;
   private final ClientCall<Message, Message> call;
 
@@ -64,8 +61,7 @@ final class Call {
   /** The next message, or the status with which the call has ended; null if nothing comes. */
   Object next() {
     try {
-      boolean mayHash = "etcdserverpb.Auth".equals(method.getServiceName());
-      return answers.poll(mayHash ? PASSWORD_PATIENCE_SECONDS : PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return answers.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
       throw new IllegalStateException(e);
     }

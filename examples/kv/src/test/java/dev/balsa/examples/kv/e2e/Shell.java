@@ -59,10 +59,9 @@ final class Shell {
   /** Stock etcdctl with this on its standard input. */
   static Output feedEtcdctl(String endpoints, String input, String... words) {
     List<String> command = new ArrayList<>(List.of("env", "ETCDCTL_API=3", "etcdctl"));
-    if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user=") || word.equals("user"))) {
+    if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user="))) {
       // A password takes long to check, on purpose, and how long is the machine's affair.
-      // etcdctl counts the login against both of these.
-      command.addAll(List.of("--dial-timeout=40s", "--command-timeout=40s"));
+      command.add("--dial-timeout=10s");
     }
     command.add("--endpoints=" + endpoints);
     command.addAll(List.of(words));

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.examples.kv.probe.Probe;
 import io.etcd.jetcd.ByteSequence;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -32,10 +31,7 @@ class UsersTest {
   @BeforeAll
   static void start() {
     Shell.require("etcdctl", "etcd-client");
-    // Only the optimising compiler hashes passwords at the speed that users see.
-    List<String> program = new ArrayList<>(List.of("env", "BALSA_TEST_COMPILER_LEVEL=4"));
-    program.addAll(MemberProcess.program());
-    cluster = Cluster.start("accounts", 3, program, List.of());
+    cluster = Cluster.start("accounts", 3);
   }
 
   @AfterAll
