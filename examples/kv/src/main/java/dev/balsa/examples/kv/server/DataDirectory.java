@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -22,25 +23,28 @@ final class DataDirectory {
 
   private final MemberConfig config;
   private final Survey survey;
+  private final WalConfig log;
 
   DataDirectory(MemberConfig config, Survey survey) {
     this.config = config;
     this.survey = survey;
+    this.log = WalConfig.of(config.dataDirectory()).withSegmentBytes(config.segmentBytes());
   }
 
   Wal open() throws StartException {
     Path directory = config.dataDirectory();
     try {
-      if (Wal.isFormatted(WalConfig.of(directory))) {
+      if (Wal.isFormatted(log)) {
         return openOwn(directory);
       }
       if (config.isJoining()) {
         Introduction cluster = awaitInvitation();
         long id = new Survey.Findings(cluster, 0, 0).idAt(config.cluster().address());
-        return Wal.openOrFormat(directory, cluster.clusterId(), id);
+        return Wal.openOrFormat(log, cluster.clusterId(), id, new SecureRandom());
       }
       requireFoundingOrKnown();
-      return Wal.openOrFormat(directory, config.cluster().clusterId(), config.cluster().memberId());
+      return Wal.openOrFormat(
+          log, config.cluster().clusterId(), config.cluster().memberId(), new SecureRandom());
     } catch (IOException e) {
       throw new StartException(
           "cannot use the data directory " + directory + " (--data-dir): " + reasonOf(e), e);
@@ -50,7 +54,7 @@ final class DataDirectory {
   // ---------------------------------------------------------------- a full directory
 
   private Wal openOwn(Path directory) throws IOException, StartException {
-    Wal wal = Wal.open(directory);
+    Wal wal = Wal.open(log);
     String problem =
         config.isClusterStated() && !config.isJoining() ? foreign(wal.identity()) : null;
     if (problem == null) {

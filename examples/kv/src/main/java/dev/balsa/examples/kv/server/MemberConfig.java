@@ -22,6 +22,7 @@ import java.util.List;
  * @param heartbeat between a leader's heartbeats
  * @param election how long a follower waits for a leader
  * @param snapshotCount after how many entries a snapshot is taken
+ * @param segmentBytes how large the files of the log are
  * @param quotaBytes how large the store may grow
  * @param watchProgress how long a watch that wants to be told of progress hears nothing
  * @param autoCompaction how much of the past is kept
@@ -42,6 +43,7 @@ public record MemberConfig(
     Duration heartbeat,
     Duration election,
     long snapshotCount,
+    int segmentBytes,
     long quotaBytes,
     Duration watchProgress,
     AutoCompaction autoCompaction,

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.tls.TlsConfig;
 import dev.balsa.examples.kv.tls.TlsFlags;
+import dev.balsa.raft.wal.WalConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -126,6 +127,14 @@ public final class ServerCommand implements Callable<MemberConfig> {
       description =
           "take a snapshot after so many entries, or more if it is large (default: ${DEFAULT-VALUE})")
   private long snapshotCount;
+
+  @Option(
+      names = "--wal-segment-mib",
+      paramLabel = "MIB",
+      description =
+          "how large each file of the log is, from 1 to 1024 MiB; even an empty member keeps three"
+              + " (default: ${DEFAULT-VALUE})")
+  private long segmentMib = WalConfig.DEFAULT_SEGMENT_BYTES >> 20;
 
   @Option(
       names = "--quota-backend-bytes",
@@ -261,6 +270,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
         Duration.ofMillis(heartbeatMillis),
         Duration.ofMillis(electionMillis),
         snapshotCount,
+        (int) segmentMib << 20,
         quota(),
         interval("--experimental-watch-progress-notify-interval", watchProgress),
         autoCompaction(),
@@ -341,6 +351,9 @@ public final class ServerCommand implements Callable<MemberConfig> {
     }
     if (snapshotCount < 1) {
       throw wrong("--snapshot-count is at least 1, not " + snapshotCount);
+    }
+    if (segmentMib < 1 || segmentMib > 1024) {
+      throw wrong("--wal-segment-mib is from 1 to 1024, not " + segmentMib);
     }
     if (quotaBytes < 0) {
       throw wrong("--quota-backend-bytes is 0 or more, not " + quotaBytes);

@@ -76,6 +76,7 @@ public final class OurMembers implements Subject {
     all.add("--listen-client-urls=http://" + endpoint(member));
     all.add("--listen-peer-urls=" + peerUrl(member));
     all.add("--initial-cluster-state=" + state);
+    all.add("--wal-segment-mib=1");
     CommandLine parser = ServerCommand.parser(name -> null);
     parser.parseArgs(all.toArray(String[]::new));
     ServerCommand command = parser.getCommand();

@@ -72,6 +72,7 @@ class KvMemberTest {
             "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:0",
             "--listen-peer-urls=http://127.0.0.1:0",
+            "--wal-segment-mib=1",
             "--heartbeat-interval=10",
             "--election-timeout=100")) {
       if (!given.contains(usual.substring(0, usual.indexOf('=')))) {

@@ -45,6 +45,7 @@ class ServerCommandTest {
     assertThat(config.heartbeat()).isEqualTo(Duration.ofMillis(100));
     assertThat(config.election()).isEqualTo(Duration.ofSeconds(1));
     assertThat(config.snapshotCount()).isEqualTo(100_000);
+    assertThat(config.segmentBytes()).isEqualTo(64 << 20);
     assertThat(config.requestTimeout()).isEqualTo(Duration.ofSeconds(7));
   }
 
@@ -113,6 +114,7 @@ class ServerCommandTest {
         "--heartbeat-interval=0 | --heartbeat-interval is from 1 to 10000 ms, not 0",
         "--election-timeout=100 | --election-timeout 100 is not from 5 to 100 times",
         "--snapshot-count=0 | --snapshot-count is at least 1, not 0",
+        "--wal-segment-mib=0 | --wal-segment-mib is from 1 to 1024, not 0",
         "--quota-backend-bytes=-1 | --quota-backend-bytes is 0 or more, not -1",
         "--auto-compaction-mode=some | --auto-compaction-mode is one of periodic, revision, not 'some'",
         "--auto-compaction-retention=1d | --auto-compaction-retention: '1d' is not a duration such",
