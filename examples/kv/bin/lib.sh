@@ -13,6 +13,9 @@
 
 BALSA_ROOT=$(cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../../.." && pwd -P)
 BALSA_JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
+# For a JVM that lives for seconds: most of what it would compile never runs again.
+# shellcheck disable=SC2034 # used by those who source this
+BALSA_SHORT_LIVED=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5)
 
 # balsa_die CODE MESSAGE...: says what is wrong and what helps, on stderr, and ends the script.
 balsa_die() {
@@ -111,25 +114,11 @@ balsa_maven() {
 balsa_archive_classes() (
   rm -f -- "$2"
   data=$(mktemp -d)
-  member=
-  # What runs in the background hears nothing of Ctrl-C.
-  trap 'kill $member 2>/dev/null || true; rm -rf -- "$data"' EXIT
+  trap 'rm -rf -- "$data"' EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
   "$BALSA_JAVA" -XX:DumpLoadedClassList="$data/classes" -XX:TieredStopAtLevel=1 -Xlog:disable --enable-native-access=ALL-UNNAMED \
-    -cp "$1" dev.balsa.examples.kv.Main --name archive --data-dir "$data/member" \
-    --listen-client-urls http://127.0.0.1:0 --advertise-client-urls http://127.0.0.1:1 \
-    --listen-peer-urls http://127.0.0.1:0 --initial-advertise-peer-urls http://127.0.0.1:1 \
-    --initial-cluster archive=http://127.0.0.1:1 >"$data/log" 2>&1 8<&- &
-  member=$!
-  for ((seconds = 0; seconds < 30; seconds++)); do
-    if grep -qs 'ready to serve' "$data/log" || ! kill -0 "$member" 2>/dev/null; then
-      break
-    fi
-    sleep 1
-  done
-  kill "$member" 2>/dev/null || true
-  wait "$member" 2>/dev/null || true
+    -cp "$1" dev.balsa.examples.kv.Rehearsal "$data" >"$data/log" 2>&1 8<&- || true
   if "$BALSA_JAVA" -Xshare:dump -XX:SharedClassListFile="$data/classes" -XX:SharedArchiveFile="$2.new" \
     --enable-native-access=ALL-UNNAMED -cp "$1" >"$data/log" 2>&1 8<&-; then
     mv -f -- "$2.new" "$2"
@@ -139,7 +128,8 @@ balsa_archive_classes() (
 # balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
 # that it does not fit goes without, and has nothing to say of that.
 balsa_exec_with_archive() {
-  local sharing=(--enable-native-access=ALL-UNNAMED -Xshare:auto)
+  # Netty's events for the flight recorder need a hundred classes that no archive takes.
+  local sharing=(--enable-native-access=ALL-UNNAMED -Xshare:auto -Dio.netty.jfr.enabled=false)
   [ ! -e "$1" ] || sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
   shift
   exec "$BALSA_JAVA" "${sharing[@]}" "$@"

@@ -86,7 +86,7 @@ public final class Main {
   }
 
   /** Must come before anything logs. */
-  private static void setUpLogging(String level) {
+  static void setUpLogging(String level) {
     String prefix = "org.slf4j.simpleLogger.";
     System.setProperty(prefix + "defaultLogLevel", level.equals("info") ? "warn" : level);
     System.setProperty(prefix + "log.dev.balsa", level);

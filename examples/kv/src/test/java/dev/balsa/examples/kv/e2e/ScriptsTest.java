@@ -30,7 +30,7 @@ class ScriptsTest {
 
   /** Members that live for seconds start sooner so. */
   private static final String JAVA_OPTS =
-      "BALSA_JAVA_OPTS=-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+      "BALSA_JAVA_OPTS=-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5";
 
   @TempDir private Path temporary;
   private Path work;
@@ -72,7 +72,8 @@ class ScriptsTest {
   }
 
   private Shell.Output balsaCluster(String... words) {
-    List<String> line = new ArrayList<>(List.of("env", JAVA_OPTS, command));
+    List<String> line =
+        new ArrayList<>(List.of("env", JAVA_OPTS, "ETCD_WAL_SEGMENT_MIB=1", command));
     line.addAll(List.of(words));
     return Shell.in(work, line.toArray(String[]::new));
   }

@@ -99,6 +99,7 @@ class UsersTest {
   void whoeverAsksLearnsThatAMemberServes() {
     Shell.run(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
             "-cp",
             System.getProperty("java.class.path"),
             Probe.class.getName(),
