@@ -83,7 +83,8 @@
     <test.forks>2</test.forks>
     <!-- For JVMs that run through much code and end before the optimising compiler has paid for itself. -->
     <quick.compiler>-XX:TieredStopAtLevel=1</quick.compiler>
-    <test.compiler/>
+    <!-- For those that live for a minute: with little inlined, optimising takes half the time and gains nearly as much. -->
+    <test.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</test.compiler>
     <!-- Set by JaCoCo in the modules that measure coverage. -->
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
@@ -358,7 +359,12 @@
           <failOnWarnings>true</failOnWarnings>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
-          <additionalJOption>-J${quick.compiler}</additionalJOption>
+          <!-- Generated from schemas, which are their documentation. -->
+          <excludePackageNames>*.proto</excludePackageNames>
+          <additionalJOptions>
+            <option>-J${quick.compiler}</option>
+            <option>-J-XX:+UseSerialGC</option>
+          </additionalJOptions>
         </configuration>
         <executions>
           <execution>

@@ -89,6 +89,14 @@
               <includes>
                 <include>dev.balsa.raft.*</include>
               </includes>
+              <!-- Where the long searches spend their time, and the broken cores that they load. -->
+              <excludes>
+                <exclude>dev.balsa.raft.explorer.*</exclude>
+                <exclude>dev.balsa.raft.fuzz.*</exclude>
+                <exclude>dev.balsa.raft.node.*</exclude>
+                <exclude>dev.balsa.raft.testkit.*</exclude>
+              </excludes>
+              <exclClassLoaders>java.net.URLClassLoader</exclClassLoaders>
             </configuration>
           </execution>
           <execution>

@@ -96,11 +96,6 @@
             <goals>
               <goal>prepare-agent</goal>
             </goals>
-            <configuration>
-              <includes>
-                <include>dev.balsa.raft.wal.*</include>
-              </includes>
-            </configuration>
           </execution>
           <execution>
             <id>report</id>

@@ -17,6 +17,8 @@
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
+    <!-- Its runs last as long as they are told to, and mostly wait. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
