@@ -18,8 +18,11 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryUsage;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -58,11 +61,12 @@ final class IdleNodes {
   record Figures(double followerTickNanos, double leaderTickNanos, double heapBytesPerNode) {}
 
   static Figures measure(int count, int rounds) {
-    // Leaders first: followers that became garbage meanwhile would be taken off their heap.
-    long heapBefore = usedHeapBytes();
     RawNode[] leaders = make(count, IdleNodes::leader);
-    double heapBytes = (double) (usedHeapBytes() - heapBefore) / count;
     double leaderNanos = tickNanos(leaders, rounds, IdleNodes::tickLeader);
+    // By what goes with them: while they are made, other things come and go as well.
+    long withLeaders = liveHeapBytes();
+    Arrays.fill(leaders, null);
+    double heapBytes = (double) (withLeaders - liveHeapBytes()) / count;
     RawNode[] followers = make(count, IdleNodes::follower);
     double followerNanos = tickNanos(followers, rounds, IdleNodes::tickFollower);
     return new Figures(followerNanos, leaderNanos, heapBytes);
@@ -171,12 +175,23 @@ final class IdleNodes {
     }
   }
 
-  private static long usedHeapBytes() {
+  private static long liveHeapBytes() {
     // The serial collector moves everything together at every fourth collection only; what it lets
     // lie in between would be counted.
+    long least = Long.MAX_VALUE;
     for (int i = 0; i < 4; i++) {
       System.gc();
+      least = Math.min(least, heapBytesAfterCollection());
     }
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+    return least;
+  }
+
+  /** Not what is used now: a thread that allocates one byte takes a megabyte for itself. */
+  private static long heapBytesAfterCollection() {
+    return ManagementFactory.getMemoryPoolMXBeans().stream()
+        .map(MemoryPoolMXBean::getCollectionUsage)
+        .filter(Objects::nonNull)
+        .mapToLong(MemoryUsage::getUsed)
+        .sum();
   }
 }
