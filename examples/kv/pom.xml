@@ -16,6 +16,8 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
+    <!-- Its tests wait for elections and timeouts for a third of their time. -->
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>
