@@ -149,7 +149,7 @@ final class ObservedLogEngine implements LogEngine {
 
   @Override
   public SnapshotStore snapshots() {
-    return delegate.snapshots();
+    return new ObservedSnapshotStore(delegate.snapshots(), member, checker);
   }
 
   @Override

@@ -91,7 +91,11 @@ final class Operator<R> {
     /** What is said to be certain is in the log that all share, and as it was asked for. */
     private void requireKept(Membership result) {
       Entry entry = world.checkers().committed().entry(result.id().index());
-      if (entry == null || !entry.id().equals(result.id()) || !result.voters().equals(voters)) {
+      boolean isHalfway = result.isJoint() && result.autoLeave();
+      if (entry == null
+          || !entry.id().equals(result.id())
+          || isHalfway
+          || !result.voters().equals(voters)) {
         world
             .verdict()
             .violated(

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.ReadState;
@@ -65,11 +66,17 @@ public interface Checker {
    */
   default void onVouched(Observed member, boolean isSynced) {}
 
+  /** The member is about to remove its snapshots that are older than this one. */
+  default void onRemovingSnapshots(Observed member, EntryId kept) {}
+
   /** The member sends this. */
   default void onSend(Observed member, Message message) {}
 
   /** The member has applied this command. */
   default void onApplied(Observed member, long index, byte[] command) {}
+
+  /** The member's core is told that its state machine has everything up to {@code index}. */
+  default void onToldApplied(Observed member, long index) {}
 
   /** The member's state machine restored a snapshot at {@code index}. */
   default void onRestored(Observed member, long index) {}

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.ReadState;
@@ -29,6 +30,8 @@ public final class Checkers implements Checker {
   private final Monotonicity monotonicity = new Monotonicity(verdict);
   private final Candidacy candidacy = new Candidacy(verdict);
   private final ReadConfirmation reads = new ReadConfirmation(verdict);
+  private final ReadIndexes readIndexes = new ReadIndexes(verdict, committed);
+  private final Acknowledgements acknowledgements = new Acknowledgements(verdict, elections);
   private final BoundedTerms terms;
   private final BoundedResources resources;
 
@@ -93,6 +96,8 @@ public final class Checkers implements Checker {
       onAppended(member, before, now.entry());
     } else if (event instanceof TraceEvent.Persisted now) {
       onPersisted(member, before, now);
+    } else if (event instanceof TraceEvent.Applied now) {
+      onToldApplied(member, now.index());
     } else if (event instanceof TraceEvent.RoleChanged now) {
       onRoleChanged(member, before, now);
     } else if (event instanceof TraceEvent.Configured now) {
@@ -109,6 +114,7 @@ public final class Checkers implements Checker {
   @Override
   public void onStarted(Observed member) {
     terms.onStarted(member);
+    readIndexes.onStarted(member);
   }
 
   @Override
@@ -146,11 +152,13 @@ public final class Checkers implements Checker {
   @Override
   public void onReadAsked(Observed member, NodeView view, RequestId request) {
     reads.onReadAsked(member, view, request);
+    readIndexes.onReadAsked(member, view, request);
   }
 
   @Override
   public void onReadEnded(Observed member, NodeView view, ReadState read) {
     reads.onReadEnded(member, view, read);
+    readIndexes.onReadEnded(member, view, read);
   }
 
   @Override
@@ -191,6 +199,17 @@ public final class Checkers implements Checker {
   public void onSend(Observed member, Message message) {
     votes.onSend(member, message);
     durability.onSend(member, message);
+    acknowledgements.onSend(member, message);
+  }
+
+  @Override
+  public void onRemovingSnapshots(Observed member, EntryId kept) {
+    durability.onRemovingSnapshots(member, kept);
+  }
+
+  @Override
+  public void onToldApplied(Observed member, long index) {
+    machines.onToldApplied(member, index);
   }
 
   @Override

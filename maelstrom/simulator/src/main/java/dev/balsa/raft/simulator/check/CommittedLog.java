@@ -30,6 +30,11 @@ public final class CommittedLog implements Checker {
     return entries.size();
   }
 
+  /** The highest commit index that anybody has had; its entry may not be known yet. */
+  long highestCommit() {
+    return terms.size();
+  }
+
   /** The committed entry at {@code index}, null if it is not known. */
   public Entry entry(long index) {
     return index < 1 || index > entries.size() ? null : entries.get((int) index - 1);

@@ -64,6 +64,17 @@ public final class Durability implements Checker {
     }
   }
 
+  /** A crash now would leave a log that begins with a snapshot that is gone. */
+  @Override
+  public void onRemovingSnapshots(Observed member, EntryId kept) {
+    EntryId needed = member.acknowledged().snapshot().id();
+    if (needed.index() < kept.index()) {
+      verdict.violated(
+          Property.DURABILITY,
+          member + " removes the snapshots before " + kept + "; its durable log needs " + needed);
+    }
+  }
+
   private void requireVote(Observed member, HardState durable, long term, long candidate) {
     boolean isDurable =
         durable.term() > term || (durable.term() == term && durable.votedFor() == candidate);

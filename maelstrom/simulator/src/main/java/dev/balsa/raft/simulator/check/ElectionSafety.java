@@ -32,6 +32,11 @@ public final class ElectionSafety implements Checker {
     }
   }
 
+  /** Who has led this term; null if nobody. */
+  Observed leaderOf(long term) {
+    return term == lastTerm ? lastLeader : leaderOf.get(term);
+  }
+
   /** In how many terms somebody led. */
   public int leaders() {
     return leaderOf.size();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,6 +77,18 @@ public final class StateMachineSafety implements Checker {
         && (entry.type() != EntryType.NORMAL || !Arrays.equals(entry.data(), command))) {
       verdict.violated(
           Property.STATE_MACHINE_SAFETY, member + " applied what was not committed at " + index);
+    }
+  }
+
+  /** The core would let go of entries, and the host serve reads, that the state is not up to. */
+  @Override
+  public void onToldApplied(Observed member, long index) {
+    Entry entry = committed.entry(index);
+    Long applied = lastApplied.get(member);
+    if (entry != null && entry.type() == EntryType.NORMAL && (applied == null || applied < index)) {
+      verdict.violated(
+          Property.STATE_MACHINE_SAFETY,
+          member + " takes " + entry.id() + " for applied before it is");
     }
   }
 

@@ -15,6 +15,8 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.ReadState;
+import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.NodeOptions;
@@ -96,6 +98,57 @@ class CheckersTest {
     expectNothing();
     status(two, RoleType.LEADER, 1, 0, 0);
     expect(Property.ELECTION_SAFETY);
+  }
+
+  @Test
+  void anAcknowledgementOfAnotherLeadersEntry() {
+    write(one, new HardState(2, 1, 0), entry(1, 1, "a"), entry(2, 2, "b"));
+    write(two, new HardState(2, 1, 0), entry(1, 1, "a"), entry(1, 2, "c"));
+    status(one, RoleType.LEADER, 2, 0, 0);
+    checkers.onSend(two, new AppendEntriesResponse(from(2, 1), 2, false, 1, EntryId.ZERO));
+    expectNothing();
+    checkers.onSend(two, new AppendEntriesResponse(from(2, 1), 2, false, 2, EntryId.ZERO));
+    expect(Property.COMMITMENT);
+  }
+
+  @Test
+  void aReadIndexBelowWhatWasCommittedBeforeTheRead() {
+    RequestId early = new RequestId(1, 1);
+    RequestId late = new RequestId(1, 2);
+    NodeView follower = new NodeView();
+    checkers.onStarted(two);
+    write(one, new HardState(1, 1, 0), entry(1, 1, "a"), entry(1, 2, "b"));
+    checkers.onReadAsked(two, follower, early);
+    status(one, RoleType.LEADER, 1, 2, 0);
+    checkers.onReadAsked(two, follower, late);
+    checkers.onReadEnded(two, follower, new ReadState(early, 1, null));
+    expectNothing();
+    checkers.onReadEnded(two, follower, new ReadState(late, 1, null));
+    expect(Property.LINEARIZABILITY);
+  }
+
+  @Test
+  void aSnapshotThatGoesBeforeItsSuccessorIsRecorded() {
+    SnapshotMetadata next = new SnapshotMetadata(new EntryId(1, 5), START.membership());
+    Persist record = new Persist(next, List.of(), null, null, true);
+    one.onWriting(record);
+    one.onWritten();
+    checkers.onRemovingSnapshots(one, next.id());
+    expectNothing();
+    two.onWriting(record);
+    checkers.onRemovingSnapshots(two, next.id());
+    expect(Property.DURABILITY);
+  }
+
+  @Test
+  void aCommandThatIsTakenForAppliedTooEarly() {
+    write(one, new HardState(1, 1, 0), entry(1, 1, "a"), entry(1, 2, "b"));
+    status(one, RoleType.LEADER, 1, 2, 0);
+    checkers.onApplied(one, 1, "a".getBytes());
+    checkers.onToldApplied(one, 1);
+    expectNothing();
+    checkers.onToldApplied(one, 2);
+    expect(Property.STATE_MACHINE_SAFETY);
   }
 
   @Test
