@@ -82,10 +82,8 @@ final class Hunt {
   private List<String> command(String profile, long seeds) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        // Most runs are over before a thorough compiler would pay.
-        "-XX:FreqInlineSize=50",
-        "-XX:InlineSmallCode=500",
-        "-XX:MaxInlineLevel=5",
+        // Most runs are over before a better compiler would pay.
+        "-XX:TieredStopAtLevel=1",
         "-XX:+UseSerialGC",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
         "-cp",
