@@ -108,6 +108,18 @@ class KvMemberTest {
     assertThat(after.getHeader().getClusterId()).isEqualTo(before.getHeader().getClusterId());
   }
 
+  @Test
+  void smallSegmentsTakeALargerValueAndMayGrowWithARestart() throws Exception {
+    String large = "x".repeat(1_400_000);
+    start("--wal-segment-mib=1");
+    assertThat(directory.resolve("data/00000000000000000001.wal")).hasSize(1 << 20);
+    kv().put(ServiceFixture.putRequest("a", large).build());
+    stop();
+    start("--wal-segment-mib=2");
+    var found = kv().range(ServiceFixture.rangeRequest("a", "").build());
+    assertThat(found.getKvs(0).getValue().toStringUtf8()).isEqualTo(large);
+  }
+
   /** Earlier versions took the wildcard for its address, and made its id of that. */
   @Test
   void aDirectoryWhoseMemberWasFoundEverywhereStillOpens() throws Exception {
