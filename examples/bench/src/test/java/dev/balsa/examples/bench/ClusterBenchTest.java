@@ -3,6 +3,11 @@ package dev.balsa.examples.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.proto.KVGrpc;
+import dev.balsa.examples.kv.proto.RangeRequest;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -10,6 +15,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -91,7 +97,7 @@ class ClusterBenchTest {
             "--ops=put,lrange,srange,mixed,watch",
             "--clients=1,8",
             "--seconds=0.5",
-            "--warm-up=0.2",
+            "--warm-up=1",
             "--rounds=1",
             "--keys=100",
             "--load",
@@ -125,20 +131,26 @@ class ClusterBenchTest {
 
   @Test
   void clusterThatDiesIsReported() throws Exception {
-    Thread killer =
-        new Thread(
-            () -> {
-              try {
-                Thread.sleep(500);
-              } catch (InterruptedException e) {
-                return;
-              }
-              member.destroyForcibly();
-            });
-    killer.start();
-    int exit = run("--ops=put", "--clients=4", "--seconds=2", "--warm-up=0", "--rounds=1");
-    killer.join();
-    assertThat(exit).isEqualTo(1);
-    assertThat(err.toString()).contains("requests failed, the first: UNAVAILABLE");
+    ManagedChannel channel = NettyChannelBuilder.forTarget(endpoint).usePlaintext().build();
+    try {
+      long before = revision(channel);
+      CompletableFuture<Integer> exit =
+          CompletableFuture.supplyAsync(
+              () -> run("--ops=put", "--clients=4", "--seconds=4", "--warm-up=0", "--rounds=1"));
+      // Not before the load has begun: a cluster that was never there is told of in other words.
+      while (revision(channel) == before && !exit.isDone()) {
+        Thread.sleep(10);
+      }
+      member.destroyForcibly();
+      assertThat(exit.get()).isEqualTo(1);
+      assertThat(err.toString()).contains("requests failed, the first: UNAVAILABLE");
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static long revision(ManagedChannel channel) {
+    RangeRequest any = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("any")).build();
+    return KVGrpc.newBlockingStub(channel).range(any).getHeader().getRevision();
   }
 }
