@@ -6,6 +6,8 @@ import dev.balsa.raft.model.ReadState;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -23,7 +25,9 @@ final class PendingReads {
   /** Asked at the core, which answers each exactly once, by sequence number. */
   private final TreeMap<Long, ReadBatch> asked = new TreeMap<>();
 
+  /** Invariant: by deadline, as is each batch; only the first is looked at with a tick. */
   private List<Read<?>> waiting = new ArrayList<>();
+
   private long lastSequence;
 
   /** Nobody answers reads; tried again at the next tick that is told, or change of leader. */
@@ -82,6 +86,8 @@ final class PendingReads {
     }
     batch.reads().addAll(waiting);
     waiting = batch.reads();
+    // An older batch may have come back before this one, and would not end in time behind it.
+    waiting.sort(Comparator.comparingLong(read -> read.deadline));
     // A change of leader may already have brought the next one. Anything else takes time.
     if (state.refusal().reason() != Refusal.Reason.LEADER_CHANGED) {
       isHeld = true;
@@ -97,14 +103,26 @@ final class PendingReads {
   /** One tick has passed. */
   void onTick(long now) {
     isHeld = false;
-    if (waiting.isEmpty() || waiting.get(0).deadline > now) {
-      return;
+    expire(waiting, now);
+    // The core gives up only after an election timeout, which may end long after theirs.
+    for (Iterator<ReadBatch> batches = asked.values().iterator(); batches.hasNext(); ) {
+      List<Read<?>> reads = batches.next().reads();
+      expire(reads, now);
+      if (reads.isEmpty()) {
+        batches.remove();
+      }
     }
+  }
+
+  private void expire(List<Read<?>> reads, long now) {
     int over = 0;
-    while (over < waiting.size() && waiting.get(over).deadline <= now) {
+    while (over < reads.size() && reads.get(over).deadline <= now) {
       over++;
     }
-    List<Read<?>> late = waiting.subList(0, over);
+    if (over == 0) {
+      return;
+    }
+    List<Read<?>> late = reads.subList(0, over);
     Refusal refusal = new Refusal(Refusal.Reason.TIMED_OUT, raw.status().leader());
     endings.refuse(new ReadBatch(new ArrayList<>(late)), refusal);
     late.clear();

@@ -17,6 +17,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.spi.LogIdentity;
 import java.io.IOException;
@@ -33,11 +34,20 @@ class PlayedLeaderTest {
   private static final Route TO_SELF = new Route(LEADER, SELF);
   private static final long TERM = 5;
 
+  /** Fewer than an election timeout has, after which the core gives up a read by itself. */
+  private static final int REQUEST_TICKS = 6;
+
+  private static final NodeOptions OPTIONS =
+      NodeOptions.builder()
+          .requestTimeout(NodeOptions.DEFAULTS.tick().multipliedBy(REQUEST_TICKS))
+          .build();
+
   private final MemoryNetwork network = MemoryNetwork.turnedByHand();
   private final MemoryTransport leader = network.transport("b");
   private final RecordingListener heard = new RecordingListener();
   private final TestMember member =
       new TestMember(SELF.id(), TestCluster.disk(SELF.id(), SELF.incarnation()));
+  private long now;
 
   @BeforeEach
   void lead() throws IOException {
@@ -48,7 +58,7 @@ class PlayedLeaderTest {
 
   private void start() throws IOException {
     Members members = Members.of("1=a", "2=b", "3=c");
-    member.start(() -> 0, network.transport("a"), NodeOptions.DEFAULTS, members, 1);
+    member.start(() -> now, network.transport("a"), OPTIONS, members, 1);
     settle();
     send(new Heartbeat(TO_SELF, TERM, EntryId.ZERO, 0, false));
     assertThat(member.status().leader()).isEqualTo(LEADER.id());
@@ -133,5 +143,38 @@ class PlayedLeaderTest {
     assertThat(reads.get(1)).isNotDone();
     answer(now);
     assertThat(reads.get(1)).isCompletedWithValue(0L);
+  }
+
+  private void tick(int ticks) {
+    for (int i = 0; i < ticks; i++) {
+      now += OPTIONS.tick().toNanos();
+      settle();
+    }
+  }
+
+  @Test
+  void aReadThatTheLeaderDoesNotAnswerEndsInItsTime() {
+    List<CompletableFuture<Long>> reads = new ArrayList<>();
+    RequestId request = askForAnIndex(reads);
+    tick(REQUEST_TICKS - 1);
+    assertThat(reads.get(0)).isNotDone();
+    tick(1);
+    assertThat(OutcomeTest.refusal(reads.get(0))).isEqualTo(Refusal.Reason.TIMED_OUT);
+    answer(request);
+    assertThat(member.host.terminated()).isNotDone();
+  }
+
+  @Test
+  void aReadThatIsAskedAgainEndsInItsTimeThoughALaterOneCameBackAfterIt() {
+    List<CompletableFuture<Long>> reads = new ArrayList<>();
+    RequestId earlier = askForAnIndex(reads);
+    tick(2);
+    RequestId later = askForAnIndex(reads);
+    Refusal busy = new Refusal(Refusal.Reason.OVERLOADED, LEADER.id());
+    send(new ReadIndexResponse(TO_SELF, TERM, earlier, 0, busy));
+    send(new ReadIndexResponse(TO_SELF, TERM, later, 0, busy));
+    tick(REQUEST_TICKS - 2);
+    assertThat(OutcomeTest.refusal(reads.get(0))).isEqualTo(Refusal.Reason.TIMED_OUT);
+    assertThat(reads.get(1)).isNotDone();
   }
 }
