@@ -3,6 +3,8 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.wal.WalException;
+import java.io.FileNotFoundException;
+import java.io.IOException;
 
 /**
  * Why a disk may not hold what its member has written. Only the world knows; the member has to find
@@ -29,6 +31,16 @@ enum Ailment {
     @Override
     boolean isToldBy(Throwable cause) {
       return cause instanceof WalException found && tellsOfDamage(found);
+    }
+  },
+
+  /** A file is gone. A member that runs may miss it as well. */
+  INCOMPLETE {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return cause instanceof FileNotFoundException
+          || cause instanceof IOException && cause.getMessage().contains("begins with is missing")
+          || DAMAGED.isToldBy(cause);
     }
   },
 

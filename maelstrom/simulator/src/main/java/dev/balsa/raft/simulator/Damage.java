@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /** Harm done to what lies on a disk, behind the back of whoever wrote it. */
 enum Damage {
@@ -26,6 +27,24 @@ enum Damage {
     }
   },
 
+  /** A sector holds zeros, as if the log ended there. */
+  ZEROED {
+    @Override
+    void befall(SimulatedFileSystem disk, Path file, Chance chance) {
+      disk.zeroSector(file, place(disk, file, chance));
+    }
+  },
+
+  /** Somebody has removed a file; not the only segment, for then the disk would be an empty one. */
+  REMOVED {
+    @Override
+    void befall(SimulatedFileSystem disk, Path file, Chance chance) {
+      if (!files(disk, SimulatedDisk.SEGMENT_SUFFIX).equals(List.of(file))) {
+        disk.remove(file);
+      }
+    }
+  },
+
   /** What the log writes next overwrites something else, and is not where it should be. */
   ASTRAY {
     @Override
@@ -41,7 +60,11 @@ enum Damage {
 
   /** What the disk has then. */
   Ailment ailment() {
-    return this == ASTRAY ? Ailment.FORGETFUL : Ailment.DAMAGED;
+    return switch (this) {
+      case ROT, UNREADABLE, ZEROED -> Ailment.DAMAGED;
+      case REMOVED -> Ailment.INCOMPLETE;
+      case ASTRAY -> Ailment.FORGETFUL;
+    };
   }
 
   /** Does it to this file. */
@@ -55,7 +78,8 @@ enum Damage {
     }
     List<Path> snapshots = files(disk, SNAPSHOT_SUFFIX);
     List<Path> among = snapshots.isEmpty() || chance.below(3) > 0 ? segments : snapshots;
-    Path file = among.get(chance.below(among.size()));
+    // Often the last: only there can damage be taken for a write that was cut short.
+    Path file = among.get(chance.oneIn(2) ? among.size() - 1 : chance.below(among.size()));
     befall(disk, file, chance);
     return file;
   }
@@ -64,13 +88,15 @@ enum Damage {
     return disk.files().stream().filter(file -> file.toString().endsWith(suffix)).toList();
   }
 
-  /** A byte before the end of what was ever written to the file. */
+  /** A byte of the file: mostly one that is not zero, for most of a small batch is padding. */
   private static int place(SimulatedFileSystem disk, Path file, Chance chance) {
     byte[] content = disk.bytes(file);
-    int used = content.length;
-    while (used > 1 && content[used - 1] == 0) {
-      used--;
+    int[] used = IntStream.range(0, content.length).filter(at -> content[at] != 0).toArray();
+    if (used.length == 0) {
+      return 0;
     }
-    return chance.below(Math.max(1, used));
+    return chance.oneIn(4)
+        ? chance.below(used[used.length - 1] + 1)
+        : used[chance.below(used.length)];
   }
 }

@@ -7,6 +7,8 @@ import java.util.List;
 /** Harm done to disks. */
 final class DiskFaults {
   private static final long MAX_ROOM_LEFT = 1 << 16;
+  private static final long SHORTEST_WRITE = 200;
+  private static final long LONGEST_SHORT_WRITE = 4_096;
 
   private DiskFaults() {}
 
@@ -63,6 +65,23 @@ final class DiskFaults {
   /** A sector is lost. */
   static Runnable badSector(World<?> world, Chance chance) {
     return damage(world, chance, Damage.UNREADABLE);
+  }
+
+  /** A sector comes to hold zeros. */
+  static Runnable zeroedSector(World<?> world, Chance chance) {
+    return damage(world, chance, Damage.ZEROED);
+  }
+
+  /** A segment or a snapshot is removed. */
+  static Runnable lostFile(World<?> world, Chance chance) {
+    return damage(world, chance, Damage.REMOVED);
+  }
+
+  /** For a while a disk takes only a part of each write. */
+  static Runnable shortWrites(World<?> world, Chance chance) {
+    SimulatedDisk disk = Victims.often(world, chance).disk();
+    disk.limitWrites((int) chance.logUniform(SHORTEST_WRITE, LONGEST_SHORT_WRITE));
+    return () -> disk.limitWrites(Integer.MAX_VALUE);
   }
 
   /** A write lands on another one. */

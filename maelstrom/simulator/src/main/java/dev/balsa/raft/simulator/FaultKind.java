@@ -58,6 +58,7 @@ enum FaultKind {
   PAUSE(often(), briefly(), MemberFaults::pause),
   LEADER_PAUSE(often(), briefly(), MemberFaults::leaderPause),
   MAJORITY_PAUSE(seldom(), briefly(), MemberFaults::majorityPause),
+  APPLY_ERROR(seldom(), briefly(), MemberFaults::applyError),
 
   // Clocks.
   CLOCK_DRIFT(seldom(), seconds(), ClockFaults::drift),
@@ -70,9 +71,12 @@ enum FaultKind {
   WRITE_ERROR(seldom(), moment(), DiskFaults::writeError),
   SYNC_ERROR(seldom(), moment(), DiskFaults::syncError),
   READ_ERROR(seldom(), moment(), DiskFaults::readError),
+  SHORT_WRITES(seldom(), briefly(), DiskFaults::shortWrites),
   FULL_DISK(seldom(), seconds(), DiskFaults::full),
   ROT(seldom(), moment(), DiskFaults::rot),
   BAD_SECTOR(seldom(), moment(), DiskFaults::badSector),
+  ZEROED_SECTOR(seldom(), moment(), DiskFaults::zeroedSector),
+  LOST_FILE(seldom(), moment(), DiskFaults::lostFile),
   STRAY_WRITE(seldom(), moment(), DiskFaults::strayWrite),
   LYING_DISK(seldom(), seconds(), DiskFaults::lie),
   EMPTY_DISK(seldom(), moment(), DirectoryFaults::emptyDisk),

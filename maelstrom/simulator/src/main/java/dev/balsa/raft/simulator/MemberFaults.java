@@ -25,6 +25,17 @@ final class MemberFaults {
 
   private MemberFaults() {}
 
+  /** A state machine throws instead of applying its next commands: the member has to stop. */
+  static Runnable applyError(World<?> world, Chance chance) {
+    SimulatedMember<?> member = Victims.often(world, chance);
+    if (!member.isUp()) {
+      return null;
+    }
+    ObservedStateMachine<?> machine = member.machine();
+    machine.failNext(true);
+    return () -> machine.failNext(false);
+  }
+
   /** What is left of what was not synced: in half of all crashes nothing. */
   private static CrashMode drawMode(Chance chance) {
     CrashMode[] modes = CrashMode.values();

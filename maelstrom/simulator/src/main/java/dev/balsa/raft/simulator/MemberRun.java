@@ -94,13 +94,12 @@ final class MemberRun<R> implements Turns.Member {
   }
 
   private void onTrace(TraceEvent event) {
-    if (event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut) {
-      // There are many, and nobody looks at them.
-
-      return;
-    }
+    boolean isRoutine =
+        event instanceof TraceEvent.Sent
+            || event instanceof TraceEvent.Ticked
+            || event instanceof TraceEvent.HandedOut;
     // What another directory remembers, or does not, is bound by no rule.
-    if (!(event instanceof TraceEvent.Sent) && !member.disk().isForeign()) {
+    if (!isRoutine && !member.disk().isForeign()) {
       world.marks().on(view, event);
     }
     if (event instanceof TraceEvent.RoleChanged now && now.role() == RoleType.LEADER) {
@@ -111,6 +110,12 @@ final class MemberRun<R> implements Turns.Member {
 
   /** A client has asked for something, and got this. */
   void onRequest(CompletableFuture<?> answer) {
+    long calledAt = view.ticks();
+    answer.handle(
+        (result, failure) -> {
+          world.checkers().replies().onEnded(observed, view.ticks() - calledAt);
+          return null;
+        });
     waiting.add(answer);
     if (waiting.size() > world.options().inboxCapacity()) {
       waiting.removeIf(CompletableFuture::isDone);

@@ -21,6 +21,8 @@ final class ObservedStateMachine<R> implements StateMachine<Applied<R>> {
   private final Checker checker;
   private final int digestEvery;
   private long lastApplied;
+  private boolean failsNext;
+  private boolean hasFailed;
 
   ObservedStateMachine(
       StateMachine<R> delegate, Observed member, Checker checker, int digestEvery) {
@@ -40,6 +42,16 @@ final class ObservedStateMachine<R> implements StateMachine<Applied<R>> {
     return delegate;
   }
 
+  /** Lets the next batch fail before the user's state machine sees it, or takes that back. */
+  void failNext(boolean fails) {
+    failsNext = fails;
+  }
+
+  /** Whether it has thrown because it was told to. */
+  boolean hasFailed() {
+    return hasFailed;
+  }
+
   /** The digest of the state as it is. */
   long digest() {
     return Digests.of(delegate.snapshot());
@@ -47,6 +59,11 @@ final class ObservedStateMachine<R> implements StateMachine<Applied<R>> {
 
   @Override
   public void apply(Batch<Applied<R>> batch) {
+    if (failsNext) {
+      failsNext = false;
+      hasFailed = true;
+      throw new IllegalStateException("the state machine's own storage fails");
+    }
     int begin = 0;
     while (begin < batch.size()) {
       int end = begin + 1;

@@ -131,6 +131,11 @@ final class SimulatedDisk {
     files.limitCapacity(files.usedBytes() + bytes);
   }
 
+  /** From now on one write takes so many bytes at most. */
+  void limitWrites(int bytes) {
+    files.limitWrites(bytes);
+  }
+
   /** How much of it is in use, in bytes. */
   long usedBytes() {
     return files.usedBytes();
@@ -237,10 +242,10 @@ final class SimulatedDisk {
         config(wiring.fileSystem(member, files))
             .withBootMarks(chance::nextLong)
             .withSpareExecutor(task -> later.accept(task, pace.drawSpare()));
+    hasFailed = false;
     if (!Wal.isFormatted(config)) {
       Wal.format(config, world.bootstrap().clusterId(cluster), member, chance);
     }
-    hasFailed = false;
     LogEngine engine = wiring.logEngine(member, Wal.open(config));
     requireCounted(engine.identity().bootEpoch());
     return engine;

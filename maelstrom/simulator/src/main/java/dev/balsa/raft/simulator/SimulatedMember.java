@@ -378,13 +378,12 @@ final class SimulatedMember<R> implements SimulatedNetwork.Endpoint {
       return;
     }
     world.trace().note("stopped", id, cause.getMessage());
-    if (!disk.hasFailed()) {
+    if (!disk.hasFailed() && !(isUp() && machine().hasFailed())) {
       requireDamage("stopped", cause);
     }
     crashing = true;
     // Once all is healed nobody tries a damaged disk again; and never one that was refused, for
-    // each
-    // start counts, and in the end there would be more of them than the peers have seen.
+    // each start counts, and in the end there would be more of them than the peers have seen.
     stopped = !world.isOpen() && disk.isDoubtful() || disk.isForeign();
     if (!world.isOpen()) {
       // An I/O may have failed just before the healing, and the nemesis starts nobody any more.

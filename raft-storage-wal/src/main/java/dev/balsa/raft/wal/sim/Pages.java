@@ -129,6 +129,13 @@ final class Pages {
     size = newSize;
   }
 
+  /** As far as there are bytes. */
+  void zero(int position, int length) {
+    if (position < size) {
+      write(new byte[length], 0, position, Math.min(length, size - position));
+    }
+  }
+
   void flipBit(long bit) {
     int at = (int) (bit >> 3);
     if (at < size) {

@@ -88,6 +88,11 @@ final class SimulatedFile {
     durable.flipBit(bit);
   }
 
+  void zero(int position, int length) {
+    cached.zero(position, length);
+    durable.zero(position, length);
+  }
+
   void replace(byte[] content) {
     durable = new Pages();
     durable.write(content.clone(), 0, 0, content.length);

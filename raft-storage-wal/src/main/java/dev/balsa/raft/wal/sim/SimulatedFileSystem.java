@@ -197,6 +197,13 @@ public final class SimulatedFileSystem implements FileSystem {
   }
 
   /**
+   * The sector that holds this byte of a file has nothing but zeros, on the disk and in the cache.
+   */
+  public synchronized void zeroSector(Path file, long position) {
+    require(file).zero(Math.toIntExact(position / sectorBytes * sectorBytes), sectorBytes);
+  }
+
+  /**
    * The sectors that hold these bytes of a file cannot be read any more, until they are written: a
    * latent sector error.
    */

@@ -306,6 +306,17 @@ class SimulatedFileSystemTest {
   }
 
   @Test
+  void aZeroedSectorIsInTheCacheAndOnTheDisk() throws IOException {
+    synced();
+    disk.zeroSector(FILE, 700);
+    disk.zeroSector(FILE, 5_000);
+    byte[] expected = concat(bytes(512, 1), new byte[512]);
+    assertThat(disk.bytes(FILE)).isEqualTo(expected);
+    loseAll();
+    assertThat(disk.bytes(FILE)).isEqualTo(expected);
+  }
+
+  @Test
   void aCopyAndItsOriginalGoTheirOwnWays() throws IOException {
     StorageFile file = synced();
     write(file, 0, bytes(9000, 2));

@@ -46,6 +46,11 @@ public final class BoundedResources implements Checker {
 
   @Override
   public void onAppended(Observed member, NodeView before, Entry entry) {
+    if (entry.type() == EntryType.NO_OP && before.lastId().term() == entry.term()) {
+      verdict.violated(
+          Property.BOUNDED_RESOURCES,
+          member + " appends " + entry.id() + ", which is empty and opens no term");
+    }
     if (!before.isLeader() || entry.type() != EntryType.NORMAL) {
       return;
     }

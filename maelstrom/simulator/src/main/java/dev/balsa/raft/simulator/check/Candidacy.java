@@ -9,23 +9,26 @@ import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
 
 /**
  * Only who may win stands, or is encouraged to: a voter (dissertation, section 4.2) whose log is up
  * to date (paper, section 5.4.1; dissertation, sections 3.10 and 9.6). Anybody else does harm only
  * now and then, by deposing a leader; so the rule is watched, and not what comes of breaking it.
+ * And who may win is not refused by a member whose vote is free.
  */
 public final class Candidacy implements Checker {
   private final Verdict verdict;
 
-  /** By member: the request that it has heard last, which it answers at once or never. */
-  private final PerMember<RequestVote> asked = new PerMember<>();
+  /** After how many ticks without a completion a disk counts as stalled. */
+  private final long stallTicks;
 
   /** By member: how far each peer has acknowledged its log, by id, since it was elected. */
   private final PerMember<long[]> acknowledged = new PerMember<>();
 
-  Candidacy(Verdict verdict) {
+  Candidacy(Verdict verdict, NodeOptions options) {
+    this.stallTicks = 2L * options.electionTicks();
     this.verdict = verdict;
   }
 
@@ -40,13 +43,14 @@ public final class Candidacy implements Checker {
     if (begins && !inForce.isVoter(member.id()) && inForce.id().index() <= before.commit()) {
       verdict.violated(Property.CANDIDACY, member + " stands, and knows that it is no voter");
     }
+    if (begins && before.diskWaitTicks() > stallTicks) {
+      verdict.violated(Property.CANDIDACY, member + " stands, and its disk has stalled");
+    }
   }
 
   @Override
   public void onReceived(Observed member, NodeView before, Message message) {
-    if (message instanceof RequestVote request) {
-      asked.put(member, request);
-    } else if (message instanceof AppendEntriesResponse answer
+    if (message instanceof AppendEntriesResponse answer
         && before.isLeader()
         && answer.term() == before.term()
         && !answer.rejected()) {
@@ -58,19 +62,30 @@ public final class Candidacy implements Checker {
 
   @Override
   public void onSaid(Observed member, NodeView view, Message message) {
-    if (message instanceof RequestVoteResponse vote && vote.granted()) {
-      requireUpToDate(member, view.lastId(), asked.get(member).lastLog());
+    if (message instanceof RequestVoteResponse vote
+        && view.cause() instanceof RequestVote request) {
+      requireFair(member, view, request, vote.granted());
     } else if (message instanceof TimeoutNow order) {
       requireHeir(member, view, order.to());
     }
   }
 
   /** Spelled out, apart from the comparison that the core goes by. */
-  private void requireUpToDate(Observed member, EntryId own, EntryId other) {
-    if (other.term() < own.term() || other.term() == own.term() && other.index() < own.index()) {
+  private void requireFair(Observed member, NodeView view, RequestVote request, boolean granted) {
+    EntryId own = view.lastId();
+    EntryId other = request.lastLog();
+    boolean isBehind =
+        other.term() < own.term() || other.term() == own.term() && other.index() < own.index();
+    if (granted && isBehind) {
       verdict.violated(
           Property.CANDIDACY,
           member + " holds " + own + " and supports a log that ends at " + other);
+    }
+    boolean isFree =
+        request.term() > view.term()
+            || request.term() == view.term() && view.votedFor() == 0 && view.leader() == 0;
+    if (!granted && !isBehind && isFree) {
+      verdict.violated(Property.CANDIDACY, member + " has no reason to refuse " + request);
     }
   }
 

@@ -38,6 +38,9 @@ public interface Checker {
   /** The member's core takes this message; {@code before} knows nothing of it yet. */
   default void onReceived(Observed member, NodeView before, Message message) {}
 
+  /** The member's core does not believe the message that it has just taken. */
+  default void onDropped(Observed member, long from) {}
+
   /** The member's core decides to say this. It leaves later, or never: see {@link #onSend}. */
   default void onSaid(Observed member, NodeView view, Message message) {}
 

@@ -28,15 +28,22 @@ public final class Checkers implements Checker {
   private final LeaderCompleteness leaders = new LeaderCompleteness(verdict, committed);
   private final OneVotePerTerm votes = new OneVotePerTerm(verdict);
   private final Monotonicity monotonicity = new Monotonicity(verdict);
-  private final Candidacy candidacy = new Candidacy(verdict);
   private final ReadConfirmation reads = new ReadConfirmation(verdict);
   private final ReadIndexes readIndexes = new ReadIndexes(verdict, committed);
   private final Acknowledgements acknowledgements = new Acknowledgements(verdict, elections);
+  private final Candidacy candidacy;
+  private final LeaderStability stability;
+  private final Replies replies;
+  private final Replication replication;
   private final BoundedTerms terms;
   private final BoundedResources resources;
 
   /** For members that are set so. */
   public Checkers(NodeOptions options) {
+    this.candidacy = new Candidacy(verdict, options);
+    this.stability = new LeaderStability(verdict, options);
+    this.replies = new Replies(verdict, options);
+    this.replication = new Replication(verdict, options);
     this.terms = new BoundedTerms(verdict, options.preVote());
     this.resources = new BoundedResources(verdict, options);
   }
@@ -69,6 +76,10 @@ public final class Checkers implements Checker {
     return operations;
   }
 
+  public Replies replies() {
+    return replies;
+  }
+
   public BoundedTerms terms() {
     return terms;
   }
@@ -83,6 +94,9 @@ public final class Checkers implements Checker {
       onSaid(member, view, sent.message());
     } else if (event instanceof TraceEvent.Received received) {
       onReceived(member, view, received.message());
+      view.on(event);
+    } else if (event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut) {
+      view.on(event);
     } else if (!(event instanceof TraceEvent.RoleChanged now && view.leadsOn(now))) {
       onChange(member, view, event);
       view.on(event);
@@ -98,7 +112,13 @@ public final class Checkers implements Checker {
       onPersisted(member, before, now);
     } else if (event instanceof TraceEvent.Applied now) {
       onToldApplied(member, now.index());
-    } else if (event instanceof TraceEvent.RoleChanged now) {
+    } else {
+      onRareChange(member, before, event);
+    }
+  }
+
+  private void onRareChange(Observed member, NodeView before, TraceEvent event) {
+    if (event instanceof TraceEvent.RoleChanged now) {
       onRoleChanged(member, before, now);
     } else if (event instanceof TraceEvent.Configured now) {
       onConfigured(member, before, now.membership());
@@ -106,6 +126,8 @@ public final class Checkers implements Checker {
       onReadAsked(member, before, now.request());
     } else if (event instanceof TraceEvent.ReadEnded now) {
       onReadEnded(member, before, now.state());
+    } else if (event instanceof TraceEvent.Dropped now) {
+      onDropped(member, now.violation().from());
     } else if (event instanceof TraceEvent.Started) {
       onStarted(member);
     }
@@ -114,6 +136,8 @@ public final class Checkers implements Checker {
   @Override
   public void onStarted(Observed member) {
     terms.onStarted(member);
+    stability.onStarted(member);
+    replies.onStarted(member);
     readIndexes.onStarted(member);
   }
 
@@ -122,6 +146,14 @@ public final class Checkers implements Checker {
     terms.onReceived(member, before, message);
     candidacy.onReceived(member, before, message);
     reads.onReceived(member, before, message);
+    replies.onReceived(member, before, message);
+    replication.onReceived(member, before, message);
+  }
+
+  @Override
+  public void onDropped(Observed member, long from) {
+    replies.onDropped(member, from);
+    replication.onDropped(member, from);
   }
 
   @Override
@@ -129,6 +161,9 @@ public final class Checkers implements Checker {
     candidacy.onSaid(member, view, message);
     reads.onSaid(member, view, message);
     resources.onSaid(member, view, message);
+    stability.onSaid(member, view, message);
+    replies.onSaid(member, view, message);
+    replication.onSaid(member, view, message);
   }
 
   @Override
@@ -137,6 +172,8 @@ public final class Checkers implements Checker {
     candidacy.onRoleChanged(member, before, now);
     reads.onRoleChanged(member, before, now);
     resources.onRoleChanged(member, before, now);
+    stability.onRoleChanged(member, before, now);
+    replication.onRoleChanged(member, before, now);
   }
 
   @Override
@@ -180,6 +217,7 @@ public final class Checkers implements Checker {
   @Override
   public void onConfigured(Observed member, NodeView before, Membership next) {
     configurations.onConfigured(member, before, next);
+    replication.onConfigured(member, before, next);
   }
 
   @Override
@@ -210,6 +248,7 @@ public final class Checkers implements Checker {
   @Override
   public void onToldApplied(Observed member, long index) {
     machines.onToldApplied(member, index);
+    durability.onToldApplied(member, index);
   }
 
   @Override

@@ -64,6 +64,19 @@ public final class Durability implements Checker {
     }
   }
 
+  /**
+   * A state machine that keeps its state would be ahead of its log after a crash, and be refused.
+   */
+  @Override
+  public void onToldApplied(Observed member, long index) {
+    long durable = member.acknowledged().lastIndex();
+    if (index > durable) {
+      verdict.violated(
+          Property.DURABILITY,
+          member + " has applied " + index + "; its log is durable to " + durable);
+    }
+  }
+
   /** A crash now would leave a log that begins with a snapshot that is gone. */
   @Override
   public void onRemovingSnapshots(Observed member, EntryId kept) {

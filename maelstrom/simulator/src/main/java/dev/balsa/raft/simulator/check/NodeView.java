@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
@@ -29,10 +31,39 @@ public final class NodeView implements TraceSink {
 
   private boolean committedInTerm;
   private boolean changed;
+  private long ticks;
+  private Message cause;
+
+  /** The last Ready with something to write, and the last that is written. */
+  private long lastWrite;
+
+  private long lastWritten;
+
+  /** The tick at which the disk last completed something, or began to owe something. */
+  private long diskMovedAt;
 
   @Override
   public void on(TraceEvent event) {
-    changed |= onProgress(event) || onLog(event) || onRole(event);
+    changed |= !onRoutine(event) && (onProgress(event) || onLog(event) || onRole(event));
+  }
+
+  /** What happens all the time, and changes nothing that a turn is checked for. */
+  private boolean onRoutine(TraceEvent event) {
+    if (event instanceof TraceEvent.Received received) {
+      cause = received.message();
+    } else if (event instanceof TraceEvent.Ticked ticked) {
+      cause = null;
+      ticks += ticked.ticks();
+    } else if (event instanceof TraceEvent.HandedOut ready) {
+      cause = null;
+      if (ready.writes()) {
+        diskMovedAt = ticks - diskWaitTicks();
+        lastWrite = ready.number();
+      }
+    } else {
+      return false;
+    }
+    return true;
   }
 
   private boolean onLog(TraceEvent event) {
@@ -63,6 +94,8 @@ public final class NodeView implements TraceSink {
   private boolean onProgress(TraceEvent event) {
     if (event instanceof TraceEvent.Persisted persisted) {
       durableIndex = persisted.durableIndex();
+      lastWritten = persisted.number();
+      diskMovedAt = ticks;
     } else if (event instanceof TraceEvent.Committed committed) {
       commit = committed.index();
       committedInTerm = true;
@@ -111,6 +144,29 @@ public final class NodeView implements TraceSink {
   /** Whether this tells of the leadership that it has already, and of no new one. */
   boolean leadsOn(TraceEvent.RoleChanged now) {
     return isLeader() && now.role() == role && now.term() == term;
+  }
+
+  /** Whether this would depose the leader that it knows, who has not asked for that. */
+  boolean isChallengedBy(RequestVote request) {
+    return request.term() > term
+        && leader != 0
+        && request.from() != leader
+        && !request.leadershipTransfer();
+  }
+
+  /** The last message that it took; null once a tick has passed, or a Ready was made. */
+  Message cause() {
+    return cause;
+  }
+
+  /** Of how many ticks it was told. */
+  public long ticks() {
+    return ticks;
+  }
+
+  /** For how many ticks its disk has completed nothing of what it owes. */
+  long diskWaitTicks() {
+    return lastWritten < lastWrite ? ticks - diskMovedAt : 0;
   }
 
   /** Whether anything is different from when this was asked last. */

@@ -32,6 +32,10 @@ public enum Property {
   CANDIDACY("Candidacy"),
   /** Terms are not used up by elections that nobody can win. */
   BOUNDED_TERMS("Bounded Terms"),
+  /** A leader that is heard is not disturbed. */
+  LEADER_STABILITY("Leader Stability"),
+  /** Each member does its part for the cluster to get on, also while faults keep it from that. */
+  PROGRESS("Progress"),
   /** Queues, memory and open files stay within their bounds. */
   BOUNDED_RESOURCES("Bounded Resources"),
   /** Once a quorum is healed it serves again within a bounded time, whatever ails the others. */

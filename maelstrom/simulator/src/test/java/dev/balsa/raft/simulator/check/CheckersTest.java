@@ -101,6 +101,16 @@ class CheckersTest {
   }
 
   @Test
+  void anEntryAppliedBeforeItIsDurable() {
+    write(one, null, entry(1, 1, "a"));
+    submit(one, null, entry(1, 2, "b"));
+    checkers.onToldApplied(one, 1);
+    expectNothing();
+    checkers.onToldApplied(one, 2);
+    expect(Property.DURABILITY);
+  }
+
+  @Test
   void anAcknowledgementOfAnotherLeadersEntry() {
     write(one, new HardState(2, 1, 0), entry(1, 1, "a"), entry(2, 2, "b"));
     write(two, new HardState(2, 1, 0), entry(1, 1, "a"), entry(1, 2, "c"));

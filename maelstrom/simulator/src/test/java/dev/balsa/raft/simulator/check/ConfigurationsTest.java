@@ -115,19 +115,19 @@ class ConfigurationsTest {
   @Test
   void aLeaderChangesOneConfigurationAtATime() {
     Membership second = voters(1, 2, 3, 4).at(new EntryId(1, 5));
-    checkers.onConfigured(members[0], leader(members[0], 4, FIRST), second);
+    checkers.configurations().onConfigured(members[0], leader(members[0], 4, FIRST), second);
     Membership third = voters(1, 2, 3, 4, 5).at(new EntryId(1, 6));
-    checkers.onConfigured(members[0], leader(members[0], 5, second), third);
+    checkers.configurations().onConfigured(members[0], leader(members[0], 5, second), third);
     expectNothing();
     assertThat(checkers.configurations().uncommitted()).containsExactly(second, third);
-    checkers.onConfigured(members[0], leader(members[0], 4, second), third);
+    checkers.configurations().onConfigured(members[0], leader(members[0], 4, second), third);
     expect(Property.CONFIGURATIONS);
   }
 
   @Test
   void aLeaderChangesNothingBeforeItHasCommittedInItsTerm() {
     Membership second = voters(1, 2, 3, 4).at(new EntryId(1, 5));
-    checkers.onConfigured(members[0], leader(members[0], 0, FIRST), second);
+    checkers.configurations().onConfigured(members[0], leader(members[0], 0, FIRST), second);
     expect(Property.CONFIGURATIONS);
   }
 

@@ -82,8 +82,8 @@ final class Hunt {
   private List<String> command(String profile, long seeds) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        // Most runs are over before a better compiler would pay.
-        "-XX:TieredStopAtLevel=1",
+        // A turn for each profile is over before the better compiler would pay.
+        "-XX:TieredStopAtLevel=" + (seeds < SEEDS ? 1 : 4),
         "-XX:+UseSerialGC",
         "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
         "-cp",
