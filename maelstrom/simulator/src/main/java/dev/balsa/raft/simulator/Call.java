@@ -53,23 +53,23 @@ public final class Call<M, R, I, O> {
     return new Call<>(input, null, null, Objects.requireNonNull(output, "output"));
   }
 
-  I input() {
+  public I input() {
     return input;
   }
 
-  boolean isRead() {
+  public boolean isRead() {
     return command == null;
   }
 
-  byte[] command() {
+  public byte[] command() {
     return command;
   }
 
-  O output(R applied) {
+  public O output(R applied) {
     return result.apply(applied);
   }
 
-  O query(M machine) {
+  public O query(M machine) {
     return query.apply(machine);
   }
 }

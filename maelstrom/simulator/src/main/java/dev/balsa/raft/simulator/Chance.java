@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import static dev.balsa.raft.simulator.time.Digests.mix;
+
 import java.util.random.RandomGenerator;
 
 /**
@@ -87,11 +89,5 @@ public final class Chance implements RandomGenerator {
     }
     long draw = nextLong();
     return Math.multiplyHigh(draw, bound) + (draw >> 63 & bound) + (bound >> 63 & draw);
-  }
-
-  static long mix(long z) {
-    long y = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
-    y = (y ^ (y >>> 27)) * 0x94d049bb133111ebL;
-    return y ^ (y >>> 31);
   }
 }

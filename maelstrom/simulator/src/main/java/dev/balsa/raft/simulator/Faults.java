@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.nemesis.FaultKind;
+import dev.balsa.raft.simulator.nemesis.Lulls;
+import dev.balsa.raft.simulator.nemesis.Strike;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

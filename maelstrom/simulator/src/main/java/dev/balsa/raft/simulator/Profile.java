@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.nemesis.FaultKind;
 import java.time.Duration;
 import java.util.List;
 

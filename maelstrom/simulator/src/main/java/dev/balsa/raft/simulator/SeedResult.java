@@ -2,6 +2,10 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.check.Operations;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.nemesis.Nemesis;
+import dev.balsa.raft.simulator.nemesis.Strike;
+import dev.balsa.raft.simulator.service.Judgement;
 import java.util.Collections;
 import java.util.List;
 import java.util.SortedMap;
@@ -58,7 +62,7 @@ public record SeedResult(
 
   private static final int KEPT_LINES = 2_000;
 
-  static SeedResult of(long seed, World<?> world, Judgement judgement) {
+  static SeedResult of(long seed, World<?> world, Nemesis nemesis, Judgement judgement) {
     Operations operations = world.checkers().operations();
     var violation = world.verdict().violation();
     return new SeedResult(
@@ -73,16 +77,16 @@ public record SeedResult(
         operations.unknown(),
         world.checkers().elections().leaders(),
         world.crashes(),
-        faults(world),
+        faults(nemesis),
         world.marks().reached(),
-        world.nemesis().strikes().stream().map(Strike::toString).toList(),
+        nemesis.strikes().stream().map(Strike::toString).toList(),
         judgement.picture(),
         world.trace().last(violation == null ? 0 : KEPT_LINES));
   }
 
-  private static SortedMap<String, Long> faults(World<?> world) {
+  private static SortedMap<String, Long> faults(Nemesis nemesis) {
     SortedMap<String, Long> faults = new TreeMap<>();
-    world.nemesis().begun().forEach((kind, count) -> faults.put(kind.toString(), count));
+    nemesis.begun().forEach((kind, count) -> faults.put(kind.toString(), count));
     return faults;
   }
 

@@ -2,6 +2,15 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.cluster.Wiring;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.nemesis.Ending;
+import dev.balsa.raft.simulator.nemesis.Nemesis;
+import dev.balsa.raft.simulator.nemesis.Strike;
+import dev.balsa.raft.simulator.service.Conversation;
+import dev.balsa.raft.simulator.service.Judgement;
+import dev.balsa.raft.simulator.service.ServiceConversation;
+import dev.balsa.raft.simulator.service.WorkloadConversation;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,6 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -186,16 +196,18 @@ public final class Simulation<R> {
   public SeedResult run(long seed) {
     World.Setup<R> setup =
         new World.Setup<>(
-            machines, conversations, members, clients, digestEvery, duration.toNanos(), wiring);
-    World<R> world = new World<>(setup, Chance.ofSeed(seed), faults);
+            machines, conversations, members, clients, digestEvery, faults.mustRecover(), wiring);
+    Chance chance = Chance.ofSeed(seed);
+    List<Strike> strikes = faults.draw(chance, duration.toNanos());
+    World<R> world = new World<>(setup, chance, Strike.areOfOneKind(strikes));
     if (lines != null) {
       world.trace().tell(lines);
     }
-    world.begin();
+    Nemesis nemesis = new Nemesis(world, strikes);
+    nemesis.begin();
     world.runUntil(duration.toNanos());
-
-    new Ending<>(world).check();
-    return SeedResult.of(seed, world, judge(world));
+    new Ending<>(world, nemesis).check();
+    return SeedResult.of(seed, world, nemesis, judge(world));
   }
 
   /** Compares what the clients were told with the model, if nothing else is wrong. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.coverage.Marks;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;

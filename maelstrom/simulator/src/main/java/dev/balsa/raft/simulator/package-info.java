@@ -7,5 +7,11 @@
  * dev.balsa.raft.simulator.Chance}: delays, crashes, what clients do, in which order workers turn.
  * The same seed gives the same run, event for event, which {@link
  * dev.balsa.raft.simulator.SeedResult#traceHash} shows.
+ *
+ * <p>This package is the whole API. Behind it:
+ *
+ * <pre>{@code
+ * nemesis -> story -> fault -> cluster -> { network, disk, service } -> { coverage, check, time }
+ * }</pre>
  */
 package dev.balsa.raft.simulator;

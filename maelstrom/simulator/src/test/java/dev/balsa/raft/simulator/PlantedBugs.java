@@ -20,6 +20,7 @@ import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;

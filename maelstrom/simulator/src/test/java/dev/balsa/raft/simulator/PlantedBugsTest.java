@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.spi.StateMachine;
 import java.time.Duration;

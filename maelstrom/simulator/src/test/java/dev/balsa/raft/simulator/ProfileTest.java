@@ -3,6 +3,8 @@ package dev.balsa.raft.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.simulator.nemesis.FaultKind;
+import dev.balsa.raft.simulator.nemesis.Strike;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;

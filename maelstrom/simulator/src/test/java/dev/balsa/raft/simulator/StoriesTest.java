@@ -3,17 +3,10 @@ package dev.balsa.raft.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.MessageCodec;
-import dev.balsa.raft.message.RequestVote;
-import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.EntryId;
-import dev.balsa.raft.model.MemberId;
-import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,16 +94,5 @@ class StoriesTest {
     assertThat(result.violation()).isNull();
     assertThat(result.faults()).containsOnlyKeys(story);
     return result.acknowledged() + result.reads();
-  }
-
-  /** Or an upgrade in the simulator would be none. */
-  @Test
-  void theNextVersionsMessagesAreOthersAndAreUnderstood() throws Exception {
-    Route route = new Route(new MemberId(1, 5), new MemberId(2, 6));
-    Message message = new RequestVote(route, 3, true, new EntryId(2, 7), new EntryId(1, 4), false);
-    MessageCodec today = new ProtobufMessageCodec();
-    ByteBuffer frame = new NextCodec(today).encode(9, message).get(0);
-    assertThat(frame).isNotEqualTo(today.encode(9, message).get(0));
-    assertThat(today.decode(frame)).isEqualTo(new MessageCodec.Envelope(9, message));
   }
 }

@@ -11,6 +11,9 @@ import java.util.List;
  * is another member, which owes nothing for what the first has promised.
  */
 public final class Observed {
+  /** The one group that members have. */
+  public static final long GROUP = 1;
+
   /** Ids are below this. */
   public static final long MAX_MEMBERS = 100;
 

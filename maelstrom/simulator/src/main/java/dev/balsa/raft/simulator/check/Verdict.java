@@ -28,6 +28,18 @@ public final class Verdict {
     }
   }
 
+  /** The exception and where it came from, as the facts of a violation. */
+  public static String describe(Throwable failure) {
+    StringBuilder text = new StringBuilder(failure.toString());
+    for (StackTraceElement element : failure.getStackTrace()) {
+      text.append("\n    at ").append(element);
+    }
+    if (failure.getCause() != null) {
+      text.append("\n  caused by ").append(describe(failure.getCause()));
+    }
+    return text.toString();
+  }
+
   /** The first violation, null if there is none so far. */
   public Violation violation() {
     return first;

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.cluster;
+
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.simulator.check.NodeView;
+import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.disk.ObservedLogEngine;
+import dev.balsa.raft.simulator.disk.SimulatedDisk;
+import dev.balsa.raft.simulator.network.SimulatedTransport;
+import dev.balsa.raft.simulator.service.Applied;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.trace.TraceEvent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One run of a member, from a start to a crash: the real host, whose workers turn when the world
+ * lets them.
+ *
+ * @param <R> the results of the user's state machine
+ */
+final class MemberRun<R> implements Turns.Member {
+  private final SimulatedMember<R> member;
+  private final World<R> world;
+  private final Observed observed;
+  private final RaftNode<Applied<R>> node;
+  private final SimulatedTransport transport;
+  private final ObservedLogEngine storage;
+  private final ObservedStateMachine<R> machine;
+  private final NodeView view = new NodeView();
+
+  /** Whom it was told of before it was a member; null for one of the first. */
+  private final Members contacts;
+
+  /** Those of its agents that are not turned as the others are; null if it has none. */
+  private final Agent log;
+
+  private final Agent snapshots;
+  private final List<Turns> turns = new ArrayList<>();
+  private final List<Runnable> onCrash = new ArrayList<>();
+
+  /** What clients wait for, and some of what they have got by now. */
+  private final List<CompletableFuture<?>> waiting = new ArrayList<>();
+
+  /** Starts it from what the member's disk holds. */
+  MemberRun(SimulatedMember<R> member, World<R> world, boolean isFounder) throws IOException {
+    this.member = member;
+    this.world = world;
+    this.observed = member.observed();
+    SimulatedDisk disk = member.disk();
+    Wiring wiring = world.wiring();
+    LogEngine wal =
+        disk.open(
+            world.bootstrap(),
+            files -> wiring.fileSystem(member.id(), files),
+            (task, nanos) -> later(nanos, task));
+    LogEngine engine = wiring.logEngine(member.id(), wal);
+    storage = new ObservedLogEngine(engine, observed, world.checkers(), disk);
+    transport = new SimulatedTransport(world.transports(), member);
+    machine =
+        new ObservedStateMachine<>(
+            world.machines().get(), observed, world.checkers(), world.digestEvery());
+    RaftHost host =
+        RaftHost.builder(member.clock()::nanos)
+            .storage(storage)
+            .transport(wiring.transport(member.id(), transport))
+            .options(world.options())
+            .listener(listener())
+            .trace(group -> this::onTrace)
+            .build();
+    contacts = isFounder ? null : world.contacts(member.id());
+    node =
+        isFounder
+            ? host.group(Observed.GROUP, machine, world.bootstrap())
+            : host.join(Observed.GROUP, machine, contacts);
+    log = find(host, "log");
+    snapshots = find(host, "snapshot");
+    host.agents()
+        .forEach(agent -> turns.add(new Turns(agent, this, () -> world.scheduler().now())));
+    host.start();
+  }
+
+  private static Agent find(RaftHost host, String name) {
+    return host.agents().stream()
+        .filter(agent -> agent.name().equals(name))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private NodeListener listener() {
+    return new NodeListener() {
+      @Override
+      public void onFatal(Throwable cause) {
+        member.onStopped(cause);
+      }
+    };
+  }
+
+  private void onTrace(TraceEvent event) {
+    boolean isRoutine =
+        event instanceof TraceEvent.Sent
+            || event instanceof TraceEvent.Ticked
+            || event instanceof TraceEvent.HandedOut;
+    // What another directory remembers, or does not, is bound by no rule.
+    if (!isRoutine && !member.disk().isForeign()) {
+      world.marks().on(view, event);
+    }
+    if (event instanceof TraceEvent.RoleChanged now && now.role() == RoleType.LEADER) {
+      world.operator().onElected();
+    }
+    world.checkers().onTrace(observed, view, event);
+  }
+
+  /** A client has asked for something, and got this. */
+  void onRequest(CompletableFuture<?> answer) {
+    long calledAt = view.ticks();
+    answer.handle(
+        (result, failure) -> {
+          world.checkers().replies().onEnded(observed, view.ticks() - calledAt);
+          return null;
+        });
+    waiting.add(answer);
+    if (waiting.size() > world.options().inboxCapacity()) {
+      waiting.removeIf(CompletableFuture::isDone);
+      world.checkers().resources().onWaiting(observed, waiting.size());
+    }
+  }
+
+  SimulatedTransport transport() {
+    return transport;
+  }
+
+  RaftNode<Applied<R>> node() {
+    return node;
+  }
+
+  ObservedStateMachine<R> machine() {
+    return machine;
+  }
+
+  /** How its core stands. */
+  NodeView view() {
+    return view;
+  }
+
+  /** Whether it waits to be admitted to the cluster, and has no address of this member. */
+  boolean isStrangerTo(long other) {
+    return contacts != null
+        && view.membership().members().isEmpty()
+        && !contacts.addresses().containsKey(other);
+  }
+
+  /** Lets this happen when it has crashed. */
+  void onCrash(Runnable action) {
+    onCrash.add(action);
+  }
+
+  void onCrashed() {
+    onCrash.forEach(Runnable::run);
+  }
+
+  void onClockChanged() {
+    turns.forEach(Turns::onClockChanged);
+  }
+
+  // ---------------------------------------------------------------- as its workers see it
+
+  @Override
+  public void later(long delayNanos, Runnable action) {
+    member.later(delayNanos, action);
+  }
+
+  @Override
+  public long drawDelay(Agent agent) {
+    if (agent == log) {
+      return member.disk().drawLatency();
+    }
+    return agent == snapshots ? world.drawLongTurnDelay() : world.drawTurnDelay();
+  }
+
+  @Override
+  public boolean writesLog(Agent agent) {
+    return agent == log || world.options().logOnLoop() && agent.name().equals("loop");
+  }
+
+  @Override
+  public boolean isWriting() {
+    return storage.isWriting();
+  }
+
+  @Override
+  public boolean isHeldUp(Agent agent) {
+    // Whoever does more than to write the log waits for its disk only in the midst of a write.
+    return member.disk().isStalled() && (agent == log || writesLog(agent) && storage.isWriting());
+  }
+
+  @Override
+  public long nanosUntil(long clockNanos) {
+    return member.clock().worldNanosUntil(clockNanos);
+  }
+
+  @Override
+  public boolean afterTurn() {
+    if (member.isCrashing()) {
+      return false;
+    }
+    if (view.takeChanged()) {
+      world.trace().note("status", member.id(), view.digest(), view.picture());
+      world.checkers().onTurn(observed, view);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.cluster;
+
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import java.util.TreeSet;
+
+/** A change of membership in the making, and who will be what when it is done. */
+public final class MembershipPlan {
+  private final Membership from;
+  private final TreeSet<Long> voters = new TreeSet<>();
+  private final TreeSet<Long> learners = new TreeSet<>();
+  private final TreeSet<Long> touched = new TreeSet<>();
+  private MembershipChange change = MembershipChange.none();
+
+  public MembershipPlan(Membership from) {
+    this.from = from;
+    addAll(from.voters(), voters);
+    addAll(from.learners().plus(from.learnersNext()), learners);
+  }
+
+  private static void addAll(IdSet ids, TreeSet<Long> set) {
+    for (int i = 0; i < ids.size(); i++) {
+      set.add(ids.at(i));
+    }
+  }
+
+  private static IdSet ids(TreeSet<Long> set) {
+    return IdSet.of(set.stream().mapToLong(Long::longValue).toArray());
+  }
+
+  /** What is to be changed. */
+  public Membership from() {
+    return from;
+  }
+
+  /** The steps so far. */
+  MembershipChange change() {
+    return change;
+  }
+
+  public boolean isEmpty() {
+    return change.steps().isEmpty();
+  }
+
+  /** Who will vote. */
+  public IdSet voters() {
+    return ids(voters);
+  }
+
+  /** Who will learn. */
+  public IdSet learners() {
+    return ids(learners);
+  }
+
+  public int size() {
+    return voters.size() + learners.size();
+  }
+
+  /** Those whom no step concerns yet; a change has at most one for each. */
+  public IdSet untouched(IdSet of) {
+    TreeSet<Long> left = new TreeSet<>();
+    addAll(of, left);
+    left.removeAll(touched);
+    return ids(left);
+  }
+
+  public void addVoter(Member member) {
+    voters.add(member.id());
+    and(member.id(), change.addVoter(member));
+  }
+
+  public void addLearner(Member member) {
+    learners.add(member.id());
+    and(member.id(), change.addLearner(member));
+  }
+
+  public void promote(long id) {
+    learners.remove(id);
+    voters.add(id);
+    and(id, change.promote(id));
+  }
+
+  public void demote(long id) {
+    voters.remove(id);
+    learners.add(id);
+    and(id, change.demote(id));
+  }
+
+  public void remove(long id) {
+    voters.remove(id);
+    learners.remove(id);
+    and(id, change.remove(id));
+  }
+
+  public void describe(long id, String context) {
+    and(id, change.updateContext(id, context));
+  }
+
+  private void and(long id, MembershipChange longer) {
+    touched.add(id);
+    change = longer;
+  }
+}

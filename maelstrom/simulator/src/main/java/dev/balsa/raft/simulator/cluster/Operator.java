@@ -1,0 +1,353 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.cluster;
+
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.check.Configurations;
+import dev.balsa.raft.simulator.check.NodeView;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.service.Applied;
+import dev.balsa.raft.simulator.time.Trace;
+import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongPredicate;
+
+/**
+ * Whoever runs the cluster: changes who is a member, by the host's own API, starts newcomers, shuts
+ * down those who have left, and puts a new member in the place of one that has stopped for good.
+ *
+ * <p>Asks for nothing that the cluster could not survive: with those who are sound by now there is
+ * a quorum of each configuration that is in force, may come to be, or was asked for. So whatever
+ * else goes wrong, it has to get on in the end.
+ */
+public final class Operator<R> {
+  private static final long LOOK_NANOS = 250_000_000;
+
+  /** How long a member that is none any more may run on. */
+  private static final long LONGEST_STAY = 10_000_000_000L;
+
+  private static final long LONGEST_DELAY = 2_000_000_000L;
+
+  /** What was asked for, until it is certain what came of it. */
+  private final class Request {
+    private final IdSet voters;
+    private final IdSet learners;
+    private final TreeSet<Long> newcomers = new TreeSet<>(invited);
+
+    /** What was appended for it is of this term or an earlier one; unknown while it is open. */
+    private long lastTerm = Long.MAX_VALUE;
+
+    /** How the leader's core stands that was asked. */
+    private final NodeView view;
+
+    Request(MembershipPlan plan, NodeView view) {
+      this.view = view;
+      this.voters = plan.voters();
+      this.learners = plan.learners();
+    }
+
+    boolean names(long id) {
+      return voters.contains(id) || learners.contains(id);
+    }
+
+    /** Once a later term has committed, what is not in the log below will never be. */
+    boolean isDecided() {
+      Entry last = world.checkers().committed().last();
+      return lastTerm == 0 || last != null && last.id().term() > lastTerm;
+    }
+
+    private void end(Membership result, Throwable failure) {
+      Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
+      world.trace().note("changed", 0, Trace.outcome(result, cause));
+      if (cause == null) {
+        requireKept(result);
+        settle(0);
+      } else if (cause instanceof RefusedException) {
+        turnedAway.addAll(newcomers);
+        settle(0);
+      } else {
+        settle(view.term());
+      }
+    }
+
+    /** The first word counts: what a member says while it crashes, nobody hears. */
+    private void settle(long term) {
+      lastTerm = Math.min(lastTerm, term);
+    }
+
+    /** What is said to be certain is in the log that all share, and as it was asked for. */
+    private void requireKept(Membership result) {
+      Entry entry = world.checkers().committed().entry(result.id().index());
+      boolean isHalfway = result.isJoint() && result.autoLeave();
+      if (entry == null
+          || !entry.id().equals(result.id())
+          || isHalfway
+          || !result.voters().equals(voters)) {
+        world
+            .verdict()
+            .violated(
+                Property.OUTCOMES,
+                "voters " + voters + " were asked for; " + result + " came, and " + entry);
+      }
+    }
+  }
+
+  private final World<R> world;
+  private final Chance chance;
+  private final List<Request> requests = new ArrayList<>();
+
+  /** Those who are to join by the plan that is being made. */
+  private final TreeSet<Long> invited = new TreeSet<>();
+
+  /** Newcomers whose admission was refused: they must not turn up in a configuration. */
+  private final TreeSet<Long> turnedAway = new TreeSet<>();
+
+  /** When to shut down those who are no members. */
+  private final TreeMap<Long, Long> leaving = new TreeMap<>();
+
+  /** Those who are not to be shut down, members or not. */
+  private final TreeSet<Long> kept = new TreeSet<>();
+
+  private Runnable onNextElection;
+
+  Operator(World<R> world) {
+    this.world = world;
+    this.chance = world.chance().fork("operator");
+  }
+
+  public void begin() {
+    world.scheduler().after(LOOK_NANOS, this::look);
+  }
+
+  private Configurations configurations() {
+    return world.checkers().configurations();
+  }
+
+  // ---------------------------------------------------------------- what may be asked for
+
+  /** Whether these members are a quorum of whatever may have to decide from now on. */
+  public boolean canGoOn(LongPredicate members) {
+    boolean canGoOn = Quorums.isQuorum(configurations().committed(), members);
+    for (Membership next : configurations().uncommitted()) {
+      canGoOn &= Quorums.isQuorum(next, members);
+    }
+    for (Request request : requests) {
+      canGoOn &= Quorums.isMajority(request.voters, members);
+    }
+    return canGoOn;
+  }
+
+  /** Whether this one is a member, or may come to be. */
+  private boolean isWanted(long id) {
+    return configurations().committed().contains(id)
+        || configurations().uncommitted().stream().anyMatch(next -> next.contains(id))
+        || requests.stream().anyMatch(request -> request.names(id));
+  }
+
+  /**
+   * Finds somebody who is to join: a newcomer, or one who was a member before and still runs.
+   * Nobody if there have been too many.
+   */
+  public void admit(Chance chance, Consumer<Member> add) {
+    for (SimulatedMember<R> former : world.members()) {
+      boolean mayReturn = former.isUp() && !isWanted(former.id()) && !former.disk().isForeign();
+      if (mayReturn && chance.oneIn(3) && invited.add(former.id())) {
+        add.accept(described(former, true));
+        return;
+      }
+    }
+    SimulatedMember<R> newcomer = world.hire();
+    if (newcomer == null) {
+      return;
+    }
+    invited.add(newcomer.id());
+    if (chance.oneIn(40)) {
+      newcomer.disk().crashAt(Operation.MAKE_DIRECTORY, CrashMode.LOSE_ALL);
+    }
+    if (chance.oneIn(4)) {
+      world.scheduler().after(chance.between(0, LONGEST_DELAY), newcomer::start);
+    } else {
+      newcomer.start();
+    }
+    add.accept(described(newcomer, chance.oneIn(2)));
+  }
+
+  /** Of one who was a member its directory must be named: there may be another under its id. */
+  private Member described(SimulatedMember<R> member, boolean withDirectory) {
+    Member described = Member.of(member.id(), World.addressOf(member.id()));
+    return withDirectory && member.isUp()
+        ? described.bound(member.node().self().incarnation())
+        : described;
+  }
+
+  /** Finds somebody who is to join and whose directory is that of another cluster. */
+  public void admitStranger(Consumer<Member> add) {
+    SimulatedMember<R> stranger = world.hire();
+    if (stranger != null) {
+      stranger.disk().estrange();
+      invited.add(stranger.id());
+      stranger.start();
+      add.accept(described(stranger, false));
+    }
+  }
+
+  /** This one runs on though it is no member any more, until it is released. */
+  public void keep(long id) {
+    kept.add(id);
+  }
+
+  public void release(long id) {
+    kept.remove(id);
+  }
+
+  /** Lets this happen as soon as somebody is elected, if that comes about before the end. */
+  public void onNextElection(Runnable action) {
+    onNextElection = action;
+  }
+
+  void onElected() {
+    Runnable action = onNextElection;
+    onNextElection = null;
+    if (action != null) {
+      world.scheduler().after(0, () -> ifOpen(action));
+    }
+  }
+
+  private void ifOpen(Runnable action) {
+    if (world.isOpen()) {
+      action.run();
+    }
+  }
+
+  /** Asks the leader for this change, if the cluster can bear it. */
+  public boolean carryOut(MembershipPlan plan, Chance chance) {
+    SimulatedMember<R> leader = world.leader();
+    Request request = new Request(plan, leader.view());
+    invited.clear();
+    if (plan.isEmpty()
+        || !Quorums.isMajority(request.voters, world::isSound)
+        || !canGoOn(world::isSound)) {
+      return false;
+    }
+    turnedAway.removeAll(request.newcomers);
+    MembershipChange change = plan.change().expecting(plan.from().id());
+    ask(
+        leader,
+        request,
+        node -> node.changeMembership(chance.oneIn(4) ? change.leavingExplicitly() : change));
+    return true;
+  }
+
+  /**
+   * Asks this member for a change of that configuration, whoever leads and whatever is in force.
+   */
+  public void ask(long id, MembershipPlan plan, EntryId expected) {
+    SimulatedMember<R> member = world.member(id);
+    MembershipChange change = plan.change().expecting(expected);
+    ask(member, new Request(plan, member.view()), node -> node.changeMembership(change));
+  }
+
+  private void ask(
+      SimulatedMember<R> leader,
+      Request request,
+      Function<RaftNode<Applied<R>>, CompletableFuture<Membership>> question) {
+    requests.add(request);
+    world.trace().note("change", leader.id(), "to " + request.voters + " and " + request.learners);
+    leader.onCrash(() -> request.settle(request.view.term()));
+    leader.run(
+        () ->
+            question
+                .apply(leader.node())
+                .whenComplete(
+                    (result, failure) -> {
+                      if (leader.isRunning()) {
+                        leader.afterwards(() -> request.end(result, failure));
+                      }
+                    }));
+  }
+
+  // ---------------------------------------------------------------- what is done unasked
+
+  private void look() {
+    world.scheduler().after(LOOK_NANOS, this::look);
+    requests.removeIf(Request::isDecided);
+    for (long id : turnedAway) {
+      if (configurations().committed().contains(id)) {
+        world
+            .verdict()
+            .violated(Property.OUTCOMES, "member " + id + " was refused, and is a member now");
+      }
+    }
+    List.copyOf(world.members()).forEach(this::maybeRetire);
+    List.copyOf(world.members()).forEach(this::maybeIntroduce);
+    SimulatedMember<R> leader = world.leader();
+    if (leader != null && !leader.isPaused()) {
+      maybeLeaveJoint(leader);
+      maybeRepair(leader);
+    }
+  }
+
+  private void maybeRetire(SimulatedMember<R> member) {
+    long now = world.scheduler().now();
+    if (isWanted(member.id()) || kept.contains(member.id())) {
+      leaving.remove(member.id());
+    } else if (leaving.computeIfAbsent(
+            member.id(), id -> now + chance.logUniform(LOOK_NANOS, LONGEST_STAY))
+        < now) {
+      world.dismiss(member);
+    }
+  }
+
+  /** One who waits to be admitted and does not know the leader's address cannot answer it. */
+  private void maybeIntroduce(SimulatedMember<R> member) {
+    SimulatedMember<R> leader = world.leader();
+    if (leader != null && member.isUp() && member.isStrangerTo(leader.id())) {
+      member.crash(CrashMode.KEEP_ALL);
+      member.start();
+    }
+  }
+
+  private void maybeLeaveJoint(SimulatedMember<R> leader) {
+    Membership current = leader.view().membership();
+    boolean isTime = !world.isOpen() || chance.oneIn(8);
+    if (current.isJoint() && !current.autoLeave() && isTime) {
+      Request request = new Request(new MembershipPlan(current), leader.view());
+      ask(leader, request, node -> node.leaveJoint(current.id()));
+    }
+  }
+
+  /** Whoever does not trust its disk any more is replaced, as it says itself. */
+  private void maybeRepair(SimulatedMember<R> leader) {
+    if (!world.isOpen() || !chance.oneIn(8)) {
+      return;
+    }
+    Membership current = leader.view().membership();
+    for (SimulatedMember<R> member : world.members()) {
+      if (member.hasStopped() && current.contains(member.id())) {
+        MembershipPlan plan = new MembershipPlan(current);
+        plan.remove(member.id());
+        if (chance.oneIn(2)) {
+          admit(chance, plan::addVoter);
+        }
+        carryOut(plan, chance);
+        return;
+      }
+    }
+  }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.cluster;
+
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.Chance;
+import java.time.Duration;
+
+/**
+ * Draws how the members of a run are set: small caches, windows and snapshot intervals, so that
+ * what is rare in production happens often.
+ */
+public final class Settings {
+  public static final long TICK_NANOS = 10_000_000;
+
+  /** How long a follower waits at least; each draws up to twice that. */
+  private static final int MIN_ELECTION_TICKS = 16;
+
+  private static final int MAX_ELECTION_TICKS = 63;
+
+  private Settings() {}
+
+  public static NodeOptions draw(Chance chance) {
+    Chance own = chance.fork("settings");
+    int electionTicks = (int) own.logUniform(MIN_ELECTION_TICKS, MAX_ELECTION_TICKS);
+    return NodeOptions.builder()
+        .tick(Duration.ofNanos(TICK_NANOS))
+        .electionTicks(electionTicks)
+        .heartbeatTicks((int) own.between(electionTicks / 5, electionTicks / 2))
+        .requestTimeout(Duration.ofMillis(1_000))
+        .inboxCapacity((int) own.logUniform(4, 1_024))
+        .maxCommandBytes(1 << 16)
+        .inboxBytes(1 << 20)
+        .snapshotEvery(own.oneIn(8) ? 0 : own.logUniform(5, 500))
+        .trailingEntries(own.oneIn(3) ? 0 : own.logUniform(1, 200))
+        .logOnLoop(own.oneIn(8))
+        .applyOnLoop(own.oneIn(4))
+        .seed(own.nextLong())
+        .preVote(!own.oneIn(8))
+        .checkQuorum(!own.oneIn(8))
+        .maxBytesPerAppend((int) own.logUniform(1, 1 << 16))
+        .maxUncommittedBytes(own.logUniform(1 << 10, 1 << 20))
+        .entryCacheBytes(own.oneIn(3) ? 0 : own.logUniform(1 << 8, 1 << 20))
+        .build();
+  }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.coverage;
+
+import dev.balsa.raft.message.MessageType;
+import dev.balsa.raft.model.PeerViolation;
+import dev.balsa.raft.model.Refusal.Reason;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.simulator.coverage.Marks.Asked;
+import dev.balsa.raft.simulator.coverage.Marks.Relation;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Which situations cannot come about, whatever fails, and by which rule. Were one of them reached,
+ * its rule would be broken.
+ */
+final class Exclusions {
+  /** What only the one leader of a term sends. */
+  private static final Set<MessageType> FROM_LEADERS =
+      EnumSet.of(
+          MessageType.APPEND_ENTRIES,
+          MessageType.HEARTBEAT,
+          MessageType.INSTALL_SNAPSHOT,
+          MessageType.TIMEOUT_NOW);
+
+  /** What is sent only to a member that has had a part in the term, so that its own is as high. */
+  private static final Set<MessageType> TO_PARTAKERS =
+      EnumSet.of(
+          MessageType.PROPOSE,
+          MessageType.READ_INDEX,
+          MessageType.TIMEOUT_NOW,
+          MessageType.HEARTBEAT_RESPONSE,
+          // Offered to who has acknowledged or refused something in the term, and answered then.
+          MessageType.INSTALL_SNAPSHOT,
+          MessageType.INSTALL_SNAPSHOT_RESPONSE);
+
+  /**
+   * For what only a peer is dropped that breaks the rules, or whose handshake is refused, as that
+   * of another directory under an old id is; here are none.
+   */
+  private static final Set<PeerViolation.Kind> OFFENCES =
+      EnumSet.of(
+          PeerViolation.Kind.NOT_FOR_ME,
+          PeerViolation.Kind.WRONG_INCARNATION,
+          PeerViolation.Kind.SECOND_LEADER,
+          PeerViolation.Kind.TRUNCATES_COMMITTED,
+          PeerViolation.Kind.ABSURD_TERM,
+          PeerViolation.Kind.MALFORMED,
+          PeerViolation.Kind.IMPOSSIBLE_ACKNOWLEDGEMENT);
+
+  private Exclusions() {}
+
+  static boolean excludes(MessageType type, RoleType role, Relation term) {
+    boolean isSecondLeader =
+        role == RoleType.LEADER && term == Relation.SAME && FROM_LEADERS.contains(type);
+    boolean isLaterThanItsPart = TO_PARTAKERS.contains(type) && term == Relation.NEWER;
+    // Who has led or followed in a term campaigns in a later one.
+    boolean isPartakerThatCampaigns =
+        TO_PARTAKERS.contains(type) && term == Relation.SAME && role == RoleType.CANDIDATE;
+    return isSecondLeader || isLaterThanItsPart || isPartakerThatCampaigns;
+  }
+
+  /** A leader was a candidate before, and is a follower afterwards. */
+  static boolean excludes(RoleType from, RoleType to) {
+    return from == RoleType.LEADER
+        ? to != RoleType.FOLLOWER
+        : to == RoleType.LEADER && from != RoleType.CANDIDATE;
+  }
+
+  static boolean excludes(PeerViolation.Kind kind) {
+    return OFFENCES.contains(kind);
+  }
+
+  /** Each request can be refused for some reasons only. */
+  static boolean excludes(Asked asked, Reason reason) {
+    List<Reason> possible =
+        switch (asked) {
+          case PROPOSAL ->
+              List.of(
+                  Reason.NOT_LEADER,
+                  Reason.NO_LEADER,
+                  Reason.TRANSFERRING,
+                  Reason.STORAGE_FULL,
+                  Reason.TOO_MANY_UNCOMMITTED);
+          case CHANGE ->
+              List.of(
+                  Reason.NOT_LEADER,
+                  Reason.NO_LEADER,
+                  Reason.TRANSFERRING,
+                  Reason.STORAGE_FULL,
+                  Reason.NO_COMMIT_IN_TERM,
+                  Reason.CHANGE_PENDING,
+                  Reason.CONFIGURATION_MISMATCH,
+                  Reason.LEARNER_BEHIND,
+                  Reason.INVALID_CHANGE);
+          case READ ->
+              // Ten thousand could wait in a core; a host asks for one at a time, for all of its
+              // reads.
+              List.of(Reason.NOT_LEADER, Reason.LEADER_CHANGED, Reason.TIMED_OUT, Reason.RESTORING);
+          case TRANSFER -> List.of(Reason.NOT_LEADER, Reason.NO_LEADER, Reason.NOT_A_MEMBER);
+        };
+    return !possible.contains(reason);
+  }
+}

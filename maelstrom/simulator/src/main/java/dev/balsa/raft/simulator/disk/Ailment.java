@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.disk;
+
+import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.wal.WalException;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+
+/**
+ * Why a disk may not hold what its member has written. Only the world knows; the member has to find
+ * out, or whoever runs it.
+ */
+enum Ailment {
+  /**
+   * A power cut in the midst of a write may have left the write's end on the disk and not its
+   * beginning: a start tells.
+   */
+  TORN {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return DAMAGED.isToldBy(cause);
+    }
+  },
+
+  /**
+   * Something is there that nobody wrote so. A start has to stop then, or to find all that was
+   * promised. A later one may stop yet: what the log repeats is damaged only once the other copy
+   * has gone.
+   */
+  DAMAGED {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return cause instanceof WalException found && tellsOfDamage(found);
+    }
+  },
+
+  /** A file is gone. A member that runs may miss it as well. */
+  INCOMPLETE {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return cause instanceof FileNotFoundException
+          || cause instanceof IOException && cause.getMessage().contains("begins with is missing")
+          || DAMAGED.isToldBy(cause);
+    }
+  },
+
+  /**
+   * The end of what was promised may be missing as if it had never been: the disk claimed to write
+   * it, or wrote it elsewhere.
+   */
+  FORGETFUL {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return cause instanceof LostWritesException || DAMAGED.isToldBy(cause);
+    }
+  },
+
+  /**
+   * The directory is not the one that the member had: an empty one, or an older copy, which have
+   * forgotten votes and acknowledgements; or it is of another cluster. Peers have to refuse it.
+   */
+  FOREIGN {
+    @Override
+    boolean isToldBy(Throwable cause) {
+      return cause instanceof PeerRefusalException;
+    }
+  };
+
+  /** Whether this is what a member has to say that stops for it. */
+  abstract boolean isToldBy(Throwable cause);
+
+  /** Whoever runs the member is to learn which file it is. */
+  private static boolean tellsOfDamage(WalException found) {
+    // A version that has rotted cannot be told from one that the program does not know.
+    boolean isDamage = found.isDamage() || found.getMessage().contains("of the format");
+    return isDamage && found.getMessage().contains(SimulatedDisk.DIRECTORY.toString());
+  }
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.disk;
+
+import dev.balsa.raft.simulator.check.Observed;
+
+/** A member, as its disk sees it. */
+public interface DiskOwner {
+  long id();
+
+  Observed observed();
+
+  /** Whether the cluster could go on without it as well: only then its disk may be harmed. */
+  boolean canBeSpared();
+
+  /** Each holds a file open. */
+  int snapshotsBeingSent();
+
+  /** The power has failed in the midst of something: from here on nothing that it does counts. */
+  void onPowerFailed();
+}

@@ -1,0 +1,470 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.disk;
+
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.check.Checkers;
+import dev.balsa.raft.simulator.check.MemberLog;
+import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.time.Trace;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.fs.FileSystem;
+import dev.balsa.raft.wal.fs.StorageFile;
+import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
+import dev.balsa.raft.wal.sim.SimulatedCrash;
+import dev.balsa.raft.wal.sim.SimulatedFileSystem;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.EnumSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.ObjLongConsumer;
+import java.util.function.UnaryOperator;
+
+/**
+ * A member's disk, on which the real write-ahead log stands.
+ *
+ * <p>What the log does to it happens at one instant, step by step; the time that a step takes
+ * passes before it, and whatever else happens in the world falls in between. So a power cut meets a
+ * write that is not synced, or a file whose new name is not.
+ */
+public final class SimulatedDisk {
+  static final Path DIRECTORY = Path.of("/balsa");
+  static final String SEGMENT_SUFFIX = ".wal";
+  private static final int SEGMENT_BYTES = 1 << 15;
+  private static final int SNAPSHOT_CHUNK_BYTES = 512;
+
+  private final long member;
+  private final DiskOwner owner;
+  private final Trace trace;
+  private final Marks marks;
+  private final Checkers checkers;
+  private final Chance chance;
+  private final DiskPace pace;
+  private SimulatedFileSystem files = new SimulatedFileSystem();
+
+  /** The number of the I/O in which the power fails, 0 if it does not. */
+  private long crashAt;
+
+  /** The kind of I/O in which the power fails next, null if it does not. */
+  private Operation crashOperation;
+
+  /** The kind of I/O that fails next, null if none does. */
+  private Operation failing;
+
+  /** What such a crash leaves of what was not synced. */
+  private CrashMode crashMode = CrashMode.LOSE_ALL;
+
+  private String cluster = "simulation";
+  private boolean crashed;
+
+  /** Why it may not hold what was written. Beside a quorum whose disks have none. */
+  private final EnumSet<Ailment> ailments = EnumSet.noneOf(Ailment.class);
+
+  /** Whether the disk has refused something since it was opened, and the member may stop for it. */
+  private boolean hasFailed;
+
+  private boolean stalled;
+
+  /** The number of the latest start of this directory. */
+  private long lastStart;
+
+  /** Whether syncs do nothing, and say that they did. */
+  private boolean lies;
+
+  private boolean isSmall;
+
+  /** The log's files with writes that were not synced, in this life or one before. */
+  private final Set<Path> unsynced = new LinkedHashSet<>();
+
+  /** What the log changed last, and most likely changes next. */
+  private Path lastOfLog;
+
+  public SimulatedDisk(
+      DiskOwner owner, Chance chance, Trace trace, Marks marks, Checkers checkers) {
+    this.member = owner.id();
+    this.owner = owner;
+    this.trace = trace;
+    this.marks = marks;
+    this.checkers = checkers;
+    this.chance = chance.fork("disk", member);
+    this.pace = new DiskPace(chance.fork("disk latencies", member));
+    files.observe(this::before);
+  }
+
+  /** Written out only when somebody reads the trace. */
+  private record Io(Operation operation, Path path) {
+    @Override
+    public String toString() {
+      return operation + " " + path.getFileName();
+    }
+  }
+
+  /** Lets the power fail at the {@code count}-th I/O from now. */
+  public void crashAfter(long count, CrashMode mode) {
+    crashAt = files.operations() + count;
+    crashMode = mode;
+  }
+
+  /** Lets the power fail at the next I/O of this kind. */
+  public void crashAt(Operation operation, CrashMode mode) {
+    crashOperation = operation;
+    crashMode = mode;
+  }
+
+  /** Lets the next I/O of this kind fail. */
+  public void failAt(Operation operation) {
+    failing = operation;
+  }
+
+  /** From now on one in so many syncs takes long; none if 0. */
+  public void slowOneIn(long oneIn) {
+    pace.slowOneIn(oneIn);
+  }
+
+  /** From now on the log's I/Os take for ever, or what is under way is done at last. */
+  public void stall(boolean isStalled) {
+    stalled = isStalled;
+  }
+
+  public boolean isStalled() {
+    return stalled;
+  }
+
+  /** From now on there is room for so many bytes more. */
+  public void limitRoom(long bytes) {
+    isSmall = true;
+    files.limitCapacity(files.usedBytes() + bytes);
+  }
+
+  /** From now on one write takes so many bytes at most. */
+  public void limitWrites(int bytes) {
+    files.limitWrites(bytes);
+  }
+
+  /** How much of it is in use, in bytes. */
+  public long usedBytes() {
+    return files.usedBytes();
+  }
+
+  public void freeRoom() {
+    isSmall = false;
+    files.limitCapacity(Long.MAX_VALUE);
+  }
+
+  /** The disk, which is to be empty, will be that of a member of another cluster. */
+  public void estrange() {
+    cluster = "another cluster";
+    ailments.add(Ailment.FOREIGN);
+  }
+
+  /** Nothing will fail any more. */
+  public void heal() {
+    crashAt = 0;
+    crashOperation = null;
+    failing = null;
+  }
+
+  private void before(Operation operation, Path path, long count) throws IOException {
+    if (crashed || count == crashAt || operation == crashOperation) {
+      if (!crashed) {
+        marks.onCrashAt(operation);
+        trace.note("crash at io", member, operation.ordinal(), operation + " " + path);
+      }
+      crashed = true;
+      owner.onPowerFailed();
+      throw new SimulatedCrash("the power fails at " + operation + " " + path);
+    }
+    if (operation == failing) {
+      failing = null;
+      hasFailed = true;
+      trace.note("error", member, operation.ordinal(), operation + " " + path);
+      throw new IOException("Input/output error at " + operation + " " + path);
+    }
+    if (operation == Operation.OPEN || operation == Operation.CREATE) {
+      countOpenFiles();
+    }
+    if (operation.isChange()) {
+      trace.note("io", member, count * 31 + operation.ordinal(), new Io(operation, path));
+      if (isOfLog(path)) {
+        noteOfLog(operation, path);
+      }
+    }
+  }
+
+  /** One more is about to be opened. */
+  private void countOpenFiles() {
+    int sent = owner.snapshotsBeingSent();
+    checkers
+        .resources()
+        .onOpenFiles(owner.observed(), files.openFiles() + 1 - sent, this::segments);
+  }
+
+  private long segments() {
+    long count = 0;
+    for (Path file : files.files()) {
+      count += isSegment(file) ? 1 : 0;
+    }
+    return count;
+  }
+
+  private static boolean isSegment(Path file) {
+    return file.toString().endsWith(SEGMENT_SUFFIX);
+  }
+
+  /** Whether it is the log's directory, or lies right in it. */
+  private boolean isOfLog(Path path) {
+    if (path != lastOfLog && !DIRECTORY.equals(path) && !DIRECTORY.equals(path.getParent())) {
+      return false;
+    }
+    lastOfLog = path;
+    return true;
+  }
+
+  private void noteOfLog(Operation operation, Path path) {
+    pace.onChange(operation);
+    // By the name under which a file was opened: a segment was a spare.
+    if (operation == Operation.WRITE) {
+      unsynced.add(path);
+    } else if (operation == Operation.FORCE || operation == Operation.DELETE) {
+      unsynced.remove(path);
+    }
+  }
+
+  /** How long the log's next step takes. */
+  public long drawLatency() {
+    return pace.drawStep();
+  }
+
+  /**
+   * The log, formatted if the disk is empty.
+   *
+   * @param wiring what stands between the log and this disk
+   * @param later lets something happen on this run of the member after so many nanoseconds
+   */
+  public LogEngine open(
+      Members founders, UnaryOperator<FileSystem> wiring, ObjLongConsumer<Runnable> later)
+      throws IOException {
+    WalConfig config =
+        config(wiring.apply(files))
+            .withBootMarks(chance::nextLong)
+            .withSpareExecutor(task -> later.accept(task, pace.drawSpare()));
+    hasFailed = false;
+    if (!Wal.isFormatted(config)) {
+      Wal.format(config, founders.clusterId(cluster), member, chance);
+    }
+    LogEngine engine = Wal.open(config);
+    requireCounted(engine.identity().bootEpoch());
+    return engine;
+  }
+
+  /** Each start is counted durably before the member speaks: peers tell copies by it. */
+  private void requireCounted(long start) throws LostWritesException {
+    if (start <= lastStart && isForgetful()) {
+      throw new LostWritesException("start " + lastStart);
+    }
+    if (start <= lastStart) {
+      checkers
+          .verdict()
+          .violated(
+              Property.DURABILITY,
+              "member " + member + " counts start " + start + " after " + lastStart);
+    }
+    lastStart = start;
+  }
+
+  /** The member runs, and has read everything that it needs. */
+  public void onStarted() {
+    ailments.remove(Ailment.TORN);
+  }
+
+  private static WalConfig config(FileSystem files) {
+    return WalConfig.of(DIRECTORY, files)
+        .withSectorBytes(SimulatedFileSystem.DEFAULT_SECTOR_BYTES)
+        .withSegmentBytes(SEGMENT_BYTES)
+        .withSnapshotChunkBytes(SNAPSHOT_CHUNK_BYTES);
+  }
+
+  /**
+   * Whether a power cut now would take nothing from the segments of the log that are in use, as far
+   * as the log can know.
+   */
+  boolean isSynced() {
+    if (lies) {
+      return true;
+    }
+    for (Path file : files.unsyncedFiles()) {
+      if (isSegment(file)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Takes what a power cut leaves of what was not synced, or the death of a process. */
+  public void crash(CrashMode wanted) {
+    CrashMode mode = crashed ? crashMode : wanted;
+    boolean isInTheMidst = crashed || !unsynced.isEmpty();
+    if (isInTheMidst && reorders(mode) && !mayAil(Ailment.TORN)) {
+      mode = CrashMode.KEEP_PREFIX;
+    }
+    heal();
+    crashed = false;
+    pace.onChange(null);
+    if (mode != CrashMode.KEEP_ALL) {
+      unsynced.clear();
+    }
+    marks.onCrash(mode);
+    trace.note("crash", member, mode.ordinal(), mode.toString());
+    files.crash(mode, chance);
+    if (isDoubtful()) {
+      // Else the cache would hide what is on the disk, and the next start would find it whole.
+      files.dropCaches();
+    }
+  }
+
+  /**
+   * A power cut in the midst of a write can leave the write's end on the disk and not its
+   * beginning. That looks like damage to something that was acknowledged, and the log is to stop
+   * rather than guess.
+   */
+  private static boolean reorders(CrashMode mode) {
+    return mode == CrashMode.KEEP_SUBSET || mode == CrashMode.TEAR_SECTORS;
+  }
+
+  // ---------------------------------------------------------------- what a disk is not to do
+
+  /** Lets the disk have this, unless the cluster could not do without the member then. */
+  private boolean mayAil(Ailment ailment) {
+    boolean mayAil = isDoubtful() || owner.canBeSpared();
+    if (mayAil) {
+      ailments.add(ailment);
+    }
+    return mayAil;
+  }
+
+  /**
+   * Does lasting harm to what is there; false if it must not be. Once to a disk: the log can tell
+   * damage from a torn write because no single fault hits a record and its second identifier.
+   */
+  public boolean damage(Damage damage, Chance own) {
+    if (isDoubtful() || !mayAil(damage.ailment())) {
+      return false;
+    }
+    trace.note("damage", member, damage + " of " + damage.befall(files, own));
+    return true;
+  }
+
+  /** From now on syncs do nothing, but say that they did; false if it must not be. */
+  public boolean beginToLie() {
+    lies = mayAil(Ailment.FORGETFUL);
+    files.ignoreSyncs(lies);
+    return lies;
+  }
+
+  /** What the disk has kept to itself gets written, unless a power cut came before. */
+  public void endToLie() {
+    lies = false;
+    files.ignoreSyncs(false);
+    files.observe(null);
+    try {
+      for (Path path : files.unsyncedFiles()) {
+        try (StorageFile file = files.open(path)) {
+          file.force();
+        }
+      }
+    } catch (IOException e) {
+      throw new IllegalStateException("a sync that nobody hinders", e);
+    }
+    files.observe(this::before);
+  }
+
+  /** What a power cut now would leave, for later. */
+  public SimulatedFileSystem backup() {
+    SimulatedFileSystem copy = files.copy();
+    copy.crash(CrashMode.LOSE_ALL, Chance.ofSeed(0));
+    return copy;
+  }
+
+  /** Whether it may get another content, as far as the cluster is concerned. */
+  public boolean mayBeReplaced() {
+    return !isDoubtful() && owner.canBeSpared();
+  }
+
+  /** From now on this is what the member finds; it is down. */
+  public void replace(SimulatedFileSystem other) {
+    files.observe(null);
+    files = other;
+    files.observe(this::before);
+    unsynced.clear();
+    lastStart = 0;
+    ailments.add(Ailment.FOREIGN);
+  }
+
+  /** Whether the directory is not the one that the member had. */
+  public boolean isForeign() {
+    return ailments.contains(Ailment.FOREIGN);
+  }
+
+  /** Whether the log may rightly refuse to open, or lack what it was told is written. */
+  public boolean isDoubtful() {
+    return !ailments.isEmpty();
+  }
+
+  /** Whether the log may lack what it was told is written, and nothing shows it. */
+  boolean isForgetful() {
+    return ailments.contains(Ailment.FORGETFUL);
+  }
+
+  /** Whether the log could not be opened for something that may pass. */
+  public boolean mayOpenLater() {
+    return hasFailed || isSmall;
+  }
+
+  /** Whether an I/O has failed since the log was opened, for which the member may stop. */
+  public boolean hasFailed() {
+    return hasFailed;
+  }
+
+  /** Whether this is a reason to stop that the disk has given, and tells it. */
+  public boolean isToldBy(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      Throwable told = cause;
+      if (ailments.stream().anyMatch(ailment -> ailment.isToldBy(told))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * What would be found here if the power failed now and nothing unsynced survived; null if
+   * nothing. Not to be asked of a doubtful disk.
+   */
+  public MemberLog image() {
+    WalConfig config = config(backup());
+    try {
+      if (!Wal.isFormatted(config)) {
+        return null;
+      }
+      try (Wal wal = Wal.open(config)) {
+        RecoveredLog recovered = wal.recover(Observed.GROUP);
+        return recovered == null ? null : ObservedLogEngine.read(wal, Observed.GROUP, recovered);
+      }
+    } catch (IOException e) {
+      checkers
+          .verdict()
+          .violated(
+              Property.DURABILITY,
+              "the disk of member " + member + " cannot be read: " + Verdict.describe(e));
+      return null;
+    }
+  }
+}

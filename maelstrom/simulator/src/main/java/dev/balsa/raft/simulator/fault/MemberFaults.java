@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.fault;
+
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
+import java.util.List;
+
+/** Harm done to processes, and what people ask of them. */
+public final class MemberFaults {
+  private static final int MAX_DISK_OPERATIONS = 60;
+  private static final int MAX_FLOOD = 2_000;
+  private static final long SHORTEST_RESTART = 20_000_000;
+  private static final long LONGEST_RESTART = 1_000_000_000;
+  private static final Operation[] PROBE_POINTS = {
+    Operation.CREATE,
+    Operation.WRITE,
+    Operation.TRUNCATE,
+    Operation.FORCE,
+    Operation.RENAME,
+    Operation.DELETE,
+    Operation.SYNC_DIRECTORY,
+    Operation.OPEN,
+    Operation.READ
+  };
+
+  private MemberFaults() {}
+
+  /** A state machine throws instead of applying its next commands: the member has to stop. */
+  public static Runnable applyError(World<?> world, Chance chance) {
+    SimulatedMember<?> member = Victims.often(world, chance);
+    if (!member.isUp()) {
+      return null;
+    }
+    ObservedStateMachine<?> machine = member.machine();
+    machine.failNext(true);
+    return () -> machine.failNext(false);
+  }
+
+  /** What is left of what was not synced: in half of all crashes nothing. */
+  private static CrashMode drawMode(Chance chance) {
+    CrashMode[] modes = CrashMode.values();
+    return chance.oneIn(2) ? CrashMode.LOSE_ALL : modes[chance.below(modes.length)];
+  }
+
+  private static Runnable crash(SimulatedMember<?> member, CrashMode mode) {
+    if (member == null || !member.isRunning()) {
+      return null;
+    }
+    member.crash(mode);
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member dies between two events: the process alone, or with it the power. */
+  public static Runnable crash(World<?> world, Chance chance) {
+    return crash(world.anyMember(chance), drawMode(chance));
+  }
+
+  public static Runnable leaderCrash(World<?> world, Chance chance) {
+    return crash(world.leader(), drawMode(chance));
+  }
+
+  /**
+   * A member dies in the midst of what it does with its disk: at one of the next I/Os, or at the
+   * next one of a kind, such as a rename.
+   */
+  public static Runnable crashAtIo(World<?> world, Chance chance) {
+    SimulatedMember<?> member = Victims.often(world, chance);
+    CrashMode mode = drawMode(chance);
+    if (!member.isRunning()) {
+      return null;
+    }
+    if (chance.oneIn(2)) {
+      member.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
+    } else {
+      member.disk().crashAt(PROBE_POINTS[chance.below(PROBE_POINTS.length)], mode);
+    }
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member dies where a snapshot gets its name, or what it replaces is removed. */
+  public static Runnable crashAtSnapshot(World<?> world, Chance chance) {
+    SimulatedMember<?> member = Victims.often(world, chance);
+    if (!member.isRunning()) {
+      return null;
+    }
+    Operation[] steps = {
+      Operation.TRUNCATE, Operation.RENAME, Operation.SYNC_DIRECTORY, Operation.DELETE
+    };
+    member.disk().crashAt(steps[chance.below(steps.length)], drawMode(chance));
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member dies again and again, as soon as it runs. */
+  public static Runnable killLoop(World<?> world, Chance chance) {
+    return killLoop(world, chance, world.anyMember(chance));
+  }
+
+  public static Runnable killLoop(World<?> world, Chance chance, SimulatedMember<?> member) {
+    boolean[] ended = new boolean[1];
+    kill(world, chance, member, ended);
+    return () -> ended[0] = true;
+  }
+
+  private static void kill(
+      World<?> world, Chance chance, SimulatedMember<?> member, boolean[] ended) {
+    if (ended[0]) {
+      return;
+    }
+    member.start();
+    world
+        .scheduler()
+        .after(
+            chance.logUniform(SHORTEST_RESTART, LONGEST_RESTART),
+            () -> {
+              if (!ended[0]) {
+                crash(member, CrashMode.KEEP_ALL);
+                kill(world, chance, member, ended);
+              }
+            });
+  }
+
+  /** Everybody dies at once, and what was not synced is lost. */
+  public static Runnable powerCut(World<?> world, Chance chance) {
+    cutPower(world, chance, CrashMode.LOSE_ALL);
+    return Fault.BY_ITSELF;
+  }
+
+  /** Everybody dies at once, and something of what was not synced is on the disks. */
+  public static Runnable tornPowerCut(World<?> world, Chance chance) {
+    CrashMode[] modes = CrashMode.values();
+    cutPower(world, chance, modes[1 + chance.below(modes.length - 1)]);
+    return Fault.BY_ITSELF;
+  }
+
+  /** Half of the time in the midst of what one of them does with its disk. */
+  private static void cutPower(World<?> world, Chance chance, CrashMode mode) {
+    List<? extends SimulatedMember<?>> members = world.members();
+    Runnable all =
+        () -> {
+          // Once all is healed nobody would start them again.
+          if (world.isOpen()) {
+            members.forEach(member -> member.crash(mode));
+          }
+        };
+    if (chance.oneIn(2)) {
+      all.run();
+      return;
+    }
+    SimulatedMember<?> first = world.anyMember(chance);
+    first.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
+    first.onNextCrash(() -> world.scheduler().after(0, all));
+  }
+
+  private static Runnable pause(SimulatedMember<?> member) {
+    if (member == null || !member.isRunning() || member.isPaused()) {
+      return null;
+    }
+    member.pause();
+    return member::resume;
+  }
+
+  /** A member does nothing for a while, and its clock goes on. */
+  public static Runnable pause(World<?> world, Chance chance) {
+    return pause(world.anyMember(chance));
+  }
+
+  public static Runnable leaderPause(World<?> world, Chance chance) {
+    return pause(world.leader());
+  }
+
+  public static Runnable majorityPause(World<?> world, Chance chance) {
+    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
+    List<SimulatedMember<?>> most = row.subList(0, row.size() / 2 + 1);
+    most.forEach(SimulatedMember::pause);
+    return () -> most.forEach(SimulatedMember::resume);
+  }
+
+  /** Leadership is to be handed over, to somebody in particular or not, by whoever is asked. */
+  public static Runnable transfer(World<?> world, Chance chance) {
+    SimulatedMember<?> leader = chance.oneIn(16) ? world.anyMember(chance) : world.leader();
+    if (leader == null || !leader.isUp()) {
+      return null;
+    }
+    long target = chance.oneIn(2) ? 0 : world.anyMember(chance).id();
+    leader.run(() -> leader.node().transferLeadership(target));
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member is asked for more at once than it may take. */
+  public static Runnable flood(World<?> world, Chance chance) {
+    long member = Victims.often(world, chance).id();
+    for (long calls = chance.logUniform(1, MAX_FLOOD); calls > 0; calls--) {
+      world.clients().get(0).callBesides(member);
+    }
+    return Fault.BY_ITSELF;
+  }
+
+  /** A member is to have its state sent anew. */
+  public static Runnable snapshotRequest(World<?> world, Chance chance) {
+    SimulatedMember<?> member = world.anyMember(chance);
+    boolean asked = member.isRunning() && member.run(() -> member.node().restoreFromLeader());
+    return asked ? Fault.BY_ITSELF : null;
+  }
+}

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.fault;
+
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.network.SimulatedNetwork;
+import dev.balsa.raft.simulator.network.SimulatedNetwork.Conditions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiPredicate;
+import java.util.function.UnaryOperator;
+
+/** Harm done to messages and wires. */
+public final class NetworkFaults {
+  private static final long LONGEST_DELAY = 50_000_000;
+  private static final int MAX_OLD_MESSAGES = 1_000;
+
+  private NetworkFaults() {}
+
+  // ---------------------------------------------------------------- single messages
+
+  private static Runnable change(World<?> world, UnaryOperator<Conditions> to, Part part) {
+    world.network().become(to.apply(world.network().conditions()));
+    return () -> world.network().become(part.mended(world.network().conditions()));
+  }
+
+  /** Takes back one thing of all that is wrong. */
+  private interface Part {
+    Conditions mended(Conditions now);
+  }
+
+  public static Runnable delay(World<?> world, Chance chance) {
+    long longest = chance.logUniform(1_000_000, LONGEST_DELAY);
+    return change(
+        world,
+        now -> now.withMaxDelay(longest),
+        now -> now.withMaxDelay(Conditions.HEALTHY.maxDelayNanos()));
+  }
+
+  public static Runnable loss(World<?> world, Chance chance) {
+    long oneIn = chance.logUniform(2, 1_000);
+    return change(world, now -> now.withLoss(oneIn), now -> now.withLoss(0));
+  }
+
+  public static Runnable duplication(World<?> world, Chance chance) {
+    long oneIn = chance.logUniform(2, 1_000);
+    return change(world, now -> now.withDuplicates(oneIn), now -> now.withDuplicates(0));
+  }
+
+  public static Runnable reordering(World<?> world, Chance chance) {
+    return change(world, now -> now.withOrder(false), now -> now.withOrder(true));
+  }
+
+  public static Runnable strays(World<?> world, Chance chance) {
+    long oneIn = chance.logUniform(10, 1_000);
+    return change(world, now -> now.withStrays(oneIn), now -> now.withStrays(0));
+  }
+
+  public static Runnable corruption(World<?> world, Chance chance) {
+    long oneIn = chance.logUniform(10, 1_000);
+    return change(world, now -> now.withCorruption(oneIn), now -> now.withCorruption(0));
+  }
+
+  /** Snapshots break off on their way: who receives them has to go on from there. */
+  public static Runnable brokenSnapshots(World<?> world, Chance chance) {
+    long oneIn = chance.logUniform(2, 20);
+    return change(world, now -> now.withBreaks(oneIn), now -> now.withBreaks(0));
+  }
+
+  /** Half of all gets lost, half arrives twice, and nothing in order. */
+  public static Runnable storm(World<?> world, Chance chance) {
+    return change(
+        world,
+        now -> now.withLoss(2).withDuplicates(2).withOrder(false),
+        now -> Conditions.HEALTHY);
+  }
+
+  /** What went over the wires long ago arrives again, whoever runs at their ends by now. */
+  public static Runnable oldMessages(World<?> world, Chance chance) {
+    world.network().replay(chance, (int) chance.logUniform(1, MAX_OLD_MESSAGES));
+    return Fault.BY_ITSELF;
+  }
+
+  /** A connection ends: what is on its way is lost, and whoever sends has to connect anew. */
+  public static Runnable connectionReset(World<?> world, Chance chance) {
+    SimulatedMember<?> one = world.anyMember(chance);
+    SimulatedMember<?> other = world.anyMember(chance);
+    if (one == other) {
+      return null;
+    }
+    world.network().reset(one.id(), other.id());
+    return Fault.BY_ITSELF;
+  }
+
+  // ---------------------------------------------------------------- partitions
+
+  /** Cuts wires, and mends those that it has cut. */
+  private static final class Cuts {
+    private final SimulatedNetwork network;
+    private final List<long[]> wires = new ArrayList<>();
+
+    Cuts(World<?> world) {
+      this.network = world.network();
+    }
+
+    /** One way. */
+    public Cuts cut(SimulatedMember<?> from, SimulatedMember<?> to) {
+      if (from != to) {
+        network.cut(from.id(), to.id());
+        wires.add(new long[] {from.id(), to.id()});
+      }
+      return this;
+    }
+
+    void mend() {
+      wires.forEach(wire -> network.mend(wire[0], wire[1]));
+      wires.clear();
+    }
+  }
+
+  /** Whether messages between these two, by their places in a row, get through. */
+  private interface Layout {
+    boolean connects(int one, int other);
+  }
+
+  private static Runnable partition(World<?> world, Chance chance, Layout layout) {
+    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
+    return allow(world, (one, other) -> layout.connects(row.indexOf(one), row.indexOf(other)));
+  }
+
+  /** Messages get through where this says so, and nowhere else. */
+  public static Runnable allow(
+      World<?> world, BiPredicate<SimulatedMember<?>, SimulatedMember<?>> connects) {
+    Cuts cuts = new Cuts(world);
+    for (SimulatedMember<?> one : world.members()) {
+      for (SimulatedMember<?> other : world.members()) {
+        if (!connects.test(one, other)) {
+          cuts.cut(one, other);
+        }
+      }
+    }
+    return cuts::mend;
+  }
+
+  /** One member, often the leader, hears nobody and is heard by nobody. */
+  public static Runnable isolation(World<?> world, Chance chance) {
+    return isolate(world, Victims.often(world, chance));
+  }
+
+  public static Runnable isolate(World<?> world, SimulatedMember<?> one) {
+    Cuts cuts = new Cuts(world);
+    world.members().forEach(other -> cuts.cut(one, other).cut(other, one));
+    return cuts::mend;
+  }
+
+  /** Nothing gets from one to the other. */
+  public static Runnable cut(World<?> world, SimulatedMember<?> from, SimulatedMember<?> to) {
+    return new Cuts(world).cut(from, to)::mend;
+  }
+
+  /** One member sends and hears nothing. */
+  public static Runnable deafness(World<?> world, Chance chance) {
+    return deafen(world, Victims.often(world, chance));
+  }
+
+  public static Runnable deafen(World<?> world, SimulatedMember<?> one) {
+    Cuts cuts = new Cuts(world);
+    world.members().forEach(other -> cuts.cut(other, one));
+    return cuts::mend;
+  }
+
+  /** One member hears and is not heard. */
+  public static Runnable muteness(World<?> world, Chance chance) {
+    return mute(world, Victims.often(world, chance));
+  }
+
+  public static Runnable mute(World<?> world, SimulatedMember<?> one) {
+    Cuts cuts = new Cuts(world);
+    world.members().forEach(other -> cuts.cut(one, other));
+    return cuts::mend;
+  }
+
+  public static Runnable halves(World<?> world, Chance chance) {
+    int size = world.members().size();
+    int border = 1 + chance.below(Math.max(1, size - 1));
+    return partition(world, chance, (one, other) -> one < border == other < border);
+  }
+
+  public static Runnable randomCuts(World<?> world, Chance chance) {
+    Chance own = chance.fork("cuts");
+    return partition(world, chance, (one, other) -> !own.oneIn(3));
+  }
+
+  /** Each member reaches a majority, and no two the same one. */
+  public static Runnable majorityRing(World<?> world, Chance chance) {
+    int size = world.members().size();
+    // A majority is half of the others, and those are on both sides.
+    int reach = (size / 2 + 1) / 2;
+    return partition(
+        world,
+        chance,
+        (one, other) -> {
+          int distance = Math.floorMod(one - other, size);
+          return Math.min(distance, size - distance) <= reach;
+        });
+  }
+
+  /** Two groups that reach each other through one member only. */
+  public static Runnable bridge(World<?> world, Chance chance) {
+    int middle = world.members().size() / 2;
+    return partition(
+        world,
+        chance,
+        (one, other) -> one == middle || other == middle || one < middle == other < middle);
+  }
+
+  /** Each member reaches its two neighbours only. */
+  public static Runnable chain(World<?> world, Chance chance) {
+    return partition(world, chance, (one, other) -> Math.abs(one - other) <= 1);
+  }
+
+  /** One member reaches all, and nobody else reaches anybody but it. */
+  public static Runnable hub(World<?> world, Chance chance) {
+    return partition(world, chance, (one, other) -> one == 0 || other == 0);
+  }
+
+  /** One member's wires lose half of everything. */
+  public static Runnable flapping(World<?> world, Chance chance) {
+    SimulatedMember<?> one = Victims.often(world, chance);
+    world.network().flap(one.id(), true);
+    return () -> world.network().flap(one.id(), false);
+  }
+
+  /**
+   * The wires of several members are stopped up one after the other, and freed in another order;
+   * what was held up arrives late and all at once.
+   */
+  public static Runnable swizzleClog(World<?> world, Chance chance) {
+    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
+    int count = 1 + chance.below(row.size());
+    long step = chance.logUniform(1_000_000, 200_000_000);
+    for (int i = 0; i < count; i++) {
+      long id = row.get(i).id();
+      world.scheduler().after(i * step, () -> clogIfOpen(world, id));
+    }
+    List<SimulatedMember<?>> order = Victims.shuffled(world, chance);
+    return () -> {
+      for (int i = 0; i < order.size(); i++) {
+        long id = order.get(i).id();
+        // After the last that is to be clogged, however soon this ends.
+        long after = world.isOpen() ? count * step + i * step : 0;
+        world.scheduler().after(after, () -> world.network().clog(id, false));
+      }
+    };
+  }
+
+  /** Not once all is healed: nobody would free it again. */
+  private static void clogIfOpen(World<?> world, long id) {
+    if (world.isOpen()) {
+      world.network().clog(id, true);
+    }
+  }
+}

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.nemesis;
+
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.simulator.check.MemberLog;
+import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.cluster.Client;
+import dev.balsa.raft.simulator.cluster.Settings;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.service.Conversation;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * The end of a run. First a quorum is healed, and must serve again within a bounded time without
+ * the others. Then they are, too: everybody must serve, come to hold the same, and every operation
+ * must have ended as it was said to.
+ */
+public final class Ending<R> {
+  /** In how many election timeouts every member must have served a write and a read. */
+  private static final int LIVENESS_TIMEOUTS = 20;
+
+  /** How many elections that may take. */
+  private static final int LIVENESS_TERMS = 20;
+
+  /** In how many election timeouts after that all must hold the same. */
+  private static final int CONVERGENCE_TIMEOUTS = 20;
+
+  private static final long RETRY_NANOS = 20_000_000;
+  private static final long STEP_NANOS = Settings.TICK_NANOS;
+
+  private final World<R> world;
+  private final Nemesis nemesis;
+
+  /** As it is set; each member draws its own, up to twice as long. */
+  private final long electionTimeoutNanos;
+
+  public Ending(World<R> world, Nemesis nemesis) {
+    this.world = world;
+    this.nemesis = nemesis;
+    this.electionTimeoutNanos = world.options().electionTicks() * Settings.TICK_NANOS;
+  }
+
+  private Verdict verdict() {
+    return world.verdict();
+  }
+
+  public void check() {
+    if (verdict().violation() != null) {
+      return;
+    }
+    if (!world.mustRecover()) {
+      nemesis.healAllBut(List.of());
+    } else if (!recovers()) {
+      return;
+    }
+    if (!await(
+        CONVERGENCE_TIMEOUTS * electionTimeoutNanos,
+        () -> world.checkers().operations().open() == 0)) {
+      fail(Property.OUTCOMES, world.checkers().operations().open() + " operations never ended");
+      return;
+    }
+    compareDisks();
+    world.checkers().operations().checkAgainst(world.checkers().machines().commands().values());
+  }
+
+  /** Whether everybody serves again, and comes to hold the same. */
+  private boolean recovers() {
+    Minority<R> minority = new Minority<>(world, nemesis);
+    minority.leaveBehind();
+    if (!serves("the healed quorum", member -> !minority.contains(member))) {
+      return false;
+    }
+    minority.heal();
+    if (!serves("the healed cluster", member -> true)) {
+      return false;
+    }
+    if (!await(CONVERGENCE_TIMEOUTS * electionTimeoutNanos, this::isQuiet)) {
+      fail(Property.CONVERGENCE, "the members do not come to hold the same. " + picture());
+      return false;
+    }
+    compareLogs();
+    compareStates();
+    return verdict().violation() == null;
+  }
+
+  /** Whether each of these serves a write and a read soon, and after few elections. */
+  private boolean serves(String who, Predicate<SimulatedMember<R>> isHealed) {
+    long term = world.checkers().terms().highest();
+    // Those who are no members need not serve; which they are may change yet.
+    List<Probe> probes = world.members().stream().filter(isHealed).map(Probe::new).toList();
+    probes.forEach(Probe::write);
+    if (!await(
+        LIVENESS_TIMEOUTS * electionTimeoutNanos,
+        () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe()))) {
+      fail(
+          Property.LIVENESS,
+          "not every member of " + who + " served a write and a read. " + picture());
+    }
+    probes.forEach(probe -> probe.done = true);
+    long elections = world.checkers().terms().highest() - term;
+    if (elections > LIVENESS_TERMS) {
+      fail(Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
+    }
+    return verdict().violation() == null;
+  }
+
+  /** Lets time pass until this holds; false if it does not in time, or something else is wrong. */
+  private boolean await(long nanos, BooleanSupplier condition) {
+    long deadline = world.scheduler().now() + nanos;
+    while (!condition.getAsBoolean()) {
+      if (verdict().violation() != null || world.scheduler().now() >= deadline) {
+        return false;
+      }
+      world.runUntil(world.scheduler().now() + STEP_NANOS);
+    }
+    return verdict().violation() == null;
+  }
+
+  private void fail(Property property, String detail) {
+    verdict().violated(property, detail);
+  }
+
+  /** Writes, then reads, at one member, again and again until both succeeded. */
+  private final class Probe {
+    private final SimulatedMember<R> member;
+    private final Client<R> client;
+    private int tries;
+    private boolean wrote;
+    private boolean done;
+
+    Probe(SimulatedMember<R> member) {
+      this.member = member;
+      this.client = world.clients().get(0);
+    }
+
+    boolean mustServe() {
+      return world.survivors().contains(member);
+    }
+
+    void write() {
+      if (wrote) {
+        read();
+        return;
+      }
+      String name = "last write " + ++tries + " at m" + member.id();
+      Conversation.Question<R> question = client.nextCommand();
+      call(() -> client.propose(member, name, question, this::onWritten));
+    }
+
+    private void onWritten(boolean succeeded) {
+      wrote |= succeeded;
+      again();
+    }
+
+    private void read() {
+      String name = "last read " + ++tries + " at m" + member.id();
+      Conversation.Question<R> question = client.nextRead();
+      call(() -> client.read(member, name, question, this::onRead));
+    }
+
+    private void onRead(boolean succeeded) {
+      done |= succeeded;
+      again();
+    }
+
+    private void call(Runnable call) {
+      if (!member.run(call)) {
+        again();
+      }
+    }
+
+    private void again() {
+      if (!done) {
+        world.scheduler().after(RETRY_NANOS, this::write);
+      }
+    }
+  }
+
+  private boolean isQuiet() {
+    if (world.checkers().configurations().committed().isJoint()) {
+      return false;
+    }
+    Status first = world.survivors().get(0).status();
+    for (SimulatedMember<R> member : world.survivors()) {
+      Status status = member.status();
+      boolean isSame =
+          status.last().equals(first.last())
+              && status.appliedIndex() == status.last().index()
+              && status.durableIndex() == status.last().index()
+              && status.hardState().term() == first.hardState().term();
+      if (!isSame) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void compareLogs() {
+    Observed first = world.survivors().get(0).observed();
+    for (SimulatedMember<R> member : world.survivors()) {
+      MemberLog one = first.acknowledged();
+      MemberLog other = member.observed().acknowledged();
+      long from = Math.max(one.firstIndex(), other.firstIndex());
+      if (one.lastIndex() != other.lastIndex()) {
+        fail(Property.CONVERGENCE, first + " and " + member.observed() + " end differently");
+      }
+      for (long index = from; index <= one.lastIndex(); index++) {
+        if (!one.entry(index).equals(other.entry(index))) {
+          fail(Property.CONVERGENCE, first + " and " + member.observed() + " differ at " + index);
+          return;
+        }
+      }
+    }
+  }
+
+  private void compareStates() {
+    ObservedStateMachine<R> first = world.survivors().get(0).machine();
+    for (SimulatedMember<R> member : world.survivors()) {
+      if (member.machine().lastApplied() != first.lastApplied()
+          || member.machine().digest() != first.digest()) {
+        fail(Property.STATE_MACHINE_SAFETY, member.observed() + " ends in another state");
+      }
+    }
+  }
+
+  private void compareDisks() {
+    for (SimulatedMember<R> member : world.survivors()) {
+      if (member.disk().isDoubtful() || !member.isRunning()) {
+        continue;
+      }
+      MemberLog image = member.disk().image();
+      if (image == null) {
+        fail(Property.DURABILITY, member.observed() + " has nothing on its disk");
+        return;
+      }
+      world.checkers().durability().onRecovered(member.observed(), image);
+    }
+  }
+
+  private String picture() {
+    StringBuilder text = new StringBuilder();
+    for (SimulatedMember<R> member : world.survivors()) {
+      text.append("\n  m").append(member.id()).append(' ');
+      text.append(member.isRunning() ? member.view().picture() : "is down");
+    }
+    return text.toString();
+  }
+}

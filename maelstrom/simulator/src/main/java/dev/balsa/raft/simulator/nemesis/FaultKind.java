@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.nemesis;
+
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.fault.ClockFaults;
+import dev.balsa.raft.simulator.fault.DirectoryFaults;
+import dev.balsa.raft.simulator.fault.DiskFaults;
+import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.fault.MemberFaults;
+import dev.balsa.raft.simulator.fault.MembershipFaults;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.story.IdleConnections;
+import dev.balsa.raft.simulator.story.MemberStories.FullMajority;
+import dev.balsa.raft.simulator.story.MemberStories.KilledForever;
+import dev.balsa.raft.simulator.story.MemberStories.PausedMajority;
+import dev.balsa.raft.simulator.story.MemberStories.RollingKill;
+import dev.balsa.raft.simulator.story.MemberStories.StalledLeader;
+import dev.balsa.raft.simulator.story.MemberStories.VainTransfer;
+import dev.balsa.raft.simulator.story.MembershipStories;
+import dev.balsa.raft.simulator.story.MembershipStories.Outcast;
+import dev.balsa.raft.simulator.story.MembershipStories.Succession;
+import dev.balsa.raft.simulator.story.MembershipStories.UnheardPromotion;
+import dev.balsa.raft.simulator.story.NetworkStories;
+import dev.balsa.raft.simulator.story.NetworkStories.BrokenTriangle;
+import dev.balsa.raft.simulator.story.NetworkStories.DeafLeader;
+import dev.balsa.raft.simulator.story.NetworkStories.Flapping;
+import dev.balsa.raft.simulator.story.NetworkStories.Hub;
+import dev.balsa.raft.simulator.story.NetworkStories.LostLeader;
+import dev.balsa.raft.simulator.story.NetworkStories.OldMail;
+import dev.balsa.raft.simulator.story.NetworkStories.StaleHub;
+import dev.balsa.raft.simulator.story.Upgrade;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/** Every kind of fault that a run can have, with how often and how long. */
+public enum FaultKind {
+  // Messages.
+  DELAY(seldom(), seconds(), NetworkFaults::delay),
+  LOSS(seldom(), seconds(), NetworkFaults::loss),
+  DUPLICATION(seldom(), seconds(), NetworkFaults::duplication),
+  REORDERING(seldom(), seconds(), NetworkFaults::reordering),
+  STRAYS(seldom(), seconds(), NetworkFaults::strays),
+  CORRUPTION(seldom(), seconds(), NetworkFaults::corruption),
+  OLD_MESSAGES(seldom(), moment(), NetworkFaults::oldMessages),
+  CONNECTION_RESET(often(), moment(), NetworkFaults::connectionReset),
+  BROKEN_SNAPSHOTS(seldom(), seconds(), NetworkFaults::brokenSnapshots),
+
+  // Who can reach whom.
+  ISOLATION(often(), briefly(), NetworkFaults::isolation),
+  DEAFNESS(often(), briefly(), NetworkFaults::deafness),
+  MUTENESS(often(), briefly(), NetworkFaults::muteness),
+  HALVES(often(), briefly(), NetworkFaults::halves),
+  RANDOM_CUTS(often(), briefly(), NetworkFaults::randomCuts),
+  MAJORITY_RING(seldom(), briefly(), NetworkFaults::majorityRing),
+  BRIDGE(seldom(), briefly(), NetworkFaults::bridge),
+  CHAIN(seldom(), briefly(), NetworkFaults::chain),
+  HUB(seldom(), briefly(), NetworkFaults::hub),
+  FLAPPING(seldom(), seconds(), NetworkFaults::flapping),
+  SWIZZLE_CLOG(seldom(), briefly(), NetworkFaults::swizzleClog),
+
+  // Processes.
+  CRASH(often(), moment(), MemberFaults::crash),
+  LEADER_CRASH(often(), moment(), MemberFaults::leaderCrash),
+  CRASH_AT_IO(often(), moment(), MemberFaults::crashAtIo),
+  UPGRADE(rarely(), minutes(), (world, chance) -> new Upgrade(world, chance).begin()),
+  KILL_LOOP(seldom(), seconds(), MemberFaults::killLoop),
+  POWER_CUT(rarely(), moment(), MemberFaults::powerCut),
+  TORN_POWER_CUT(rarely(), moment(), MemberFaults::tornPowerCut),
+  PAUSE(often(), briefly(), MemberFaults::pause),
+  LEADER_PAUSE(often(), briefly(), MemberFaults::leaderPause),
+  MAJORITY_PAUSE(seldom(), briefly(), MemberFaults::majorityPause),
+  APPLY_ERROR(seldom(), briefly(), MemberFaults::applyError),
+
+  // Clocks.
+  CLOCK_DRIFT(seldom(), seconds(), ClockFaults::drift),
+  CLOCK_STEP(seldom(), moment(), ClockFaults::step),
+  CLOCK_FREEZE(seldom(), briefly(), ClockFaults::freeze),
+
+  // Disks.
+  SLOW_DISK(often(), seconds(), DiskFaults::slow),
+  STALLED_DISK(seldom(), briefly(), DiskFaults::stall),
+  WRITE_ERROR(seldom(), moment(), DiskFaults::writeError),
+  SYNC_ERROR(seldom(), moment(), DiskFaults::syncError),
+  READ_ERROR(seldom(), moment(), DiskFaults::readError),
+  SHORT_WRITES(seldom(), briefly(), DiskFaults::shortWrites),
+  FULL_DISK(seldom(), seconds(), DiskFaults::full),
+  ROT(seldom(), moment(), DiskFaults::rot),
+  BAD_SECTOR(seldom(), moment(), DiskFaults::badSector),
+  ZEROED_SECTOR(seldom(), moment(), DiskFaults::zeroedSector),
+  LOST_FILE(seldom(), moment(), DiskFaults::lostFile),
+  STRAY_WRITE(seldom(), moment(), DiskFaults::strayWrite),
+  LYING_DISK(seldom(), seconds(), DiskFaults::lie),
+  EMPTY_DISK(seldom(), moment(), DirectoryFaults::emptyDisk),
+  OLDER_COPY(seldom(), seconds(), DirectoryFaults::olderCopy),
+
+  // Membership.
+  GROWTH(often(), moment(), MembershipFaults::growth),
+  PROMOTION(often(), moment(), MembershipFaults::promotion),
+  DEMOTION(often(), moment(), MembershipFaults::demotion),
+  REMOVAL(seldom(), moment(), MembershipFaults::removal),
+  REPLACEMENT(seldom(), moment(), MembershipFaults::replacement),
+  RESHUFFLE(seldom(), moment(), MembershipFaults::reshuffle),
+  MISTAKEN_CHANGE(seldom(), moment(), MembershipFaults::mistake),
+  INTERRUPTED_CHANGE(rarely(), moment(), MembershipStories::interruptedChange),
+  HASTY_CHANGE(rarely(), moment(), MembershipStories::hastyChange),
+  LEADER_REMOVAL(rarely(), moment(), MembershipStories::leaderRemoval),
+  STRANGER(rarely(), moment(), MembershipStories::stranger),
+  OUTCAST(rarely(), minutes(), (world, chance) -> new Outcast(world, chance).begin()),
+  UNHEARD_PROMOTION(
+      rarely(), minutes(), (world, chance) -> new UnheardPromotion(world, chance).begin()),
+  SUCCESSION(rarely(), minutes(), (world, chance) -> new Succession(world, chance).begin()),
+
+  // Leadership.
+  TRANSFER(often(), moment(), MemberFaults::transfer),
+  SNAPSHOT_REQUEST(seldom(), moment(), MemberFaults::snapshotRequest),
+
+  // Told alone: what a cluster owes in them it owes only if nothing else is wrong, or it is a part
+  // of others.
+  LOST_LEADER(soon(), minutes(), (world, chance) -> new LostLeader(world, chance).begin()),
+  DEAF_LEADER(soon(), minutes(), (world, chance) -> new DeafLeader(world, chance).begin()),
+  DEAF_FOLLOWER(soon(), minutes(), NetworkStories::deafFollower),
+  MUTE_FOLLOWER(soon(), minutes(), NetworkStories::muteFollower),
+  ONLY_HUB(soon(), minutes(), (world, chance) -> new Hub(world, chance).begin()),
+  BROKEN_TRIANGLE(soon(), minutes(), (world, chance) -> new BrokenTriangle(world, chance).begin()),
+  STALE_HUB(soon(), minutes(), (world, chance) -> new StaleHub(world, chance).begin()),
+  LONG_BRIDGE(soon(), minutes(), NetworkStories::longBridge),
+  LONG_RING(soon(), minutes(), NetworkStories::longRing),
+  LONG_FLAPPING(soon(), minutes(), (world, chance) -> new Flapping(world, chance).begin()),
+  OLD_MAIL(soon(), seconds(), (world, chance) -> new OldMail(world, chance).begin()),
+  STORM(soon(), minutes(), NetworkStories::storm),
+  ROLLING_KILL(soon(), minutes(), (world, chance) -> new RollingKill(world, chance).begin()),
+  PAUSED_MAJORITY(soon(), minutes(), (world, chance) -> new PausedMajority(world, chance).begin()),
+  KILLED_FOREVER(soon(), minutes(), (world, chance) -> new KilledForever(world, chance).begin()),
+  VAIN_TRANSFER(soon(), seconds(), (world, chance) -> new VainTransfer<>(world, chance).begin()),
+  STALLED_LEADER(soon(), halfMinute(), (world, chance) -> new StalledLeader(world, chance).begin()),
+  LONG_PAUSE(soon(), halfMinute(), MemberFaults::leaderPause),
+  FLOOD(soon(), moment(), MemberFaults::flood),
+  IDLE_CONNECTIONS(
+      soon(), halfMinute(), (world, chance) -> new IdleConnections(world, chance).begin()),
+  CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
+  FULL_MAJORITY(soon(), halfMinute(), (world, chance) -> new FullMajority(world, chance).begin());
+
+  /** From how many milliseconds to how many; each draws its own order of magnitude. */
+  private record Span(long fromMillis, long toMillis) {
+    long draw(Chance chance) {
+      return chance.logUniform(fromMillis, toMillis) * 1_000_000;
+    }
+  }
+
+  private static Span often() {
+    return new Span(500, 20_000);
+  }
+
+  private static Span seldom() {
+    return new Span(2_000, 40_000);
+  }
+
+  /** For what gives the cluster much to do, or most runs would show little else. */
+  private static Span rarely() {
+    return new Span(5_000, 60_000);
+  }
+
+  /** For what is told alone: there is little before it. */
+  private static Span soon() {
+    return new Span(1_000, 5_000);
+  }
+
+  private static Span moment() {
+    return new Span(1, 1);
+  }
+
+  private static Span briefly() {
+    return new Span(10, 4_000);
+  }
+
+  private static Span seconds() {
+    return new Span(500, 20_000);
+  }
+
+  private static Span halfMinute() {
+    return new Span(30_000, 30_000);
+  }
+
+  private static Span minutes() {
+    return new Span(30_000, 600_000);
+  }
+
+  private final String words = name().toLowerCase(Locale.ROOT).replace('_', '-');
+  private final Span gap;
+  private final Span length;
+  private final Fault fault;
+
+  FaultKind(Span gap, Span length, Fault fault) {
+    this.gap = gap;
+    this.length = length;
+    this.fault = fault;
+  }
+
+  Fault fault() {
+    return fault;
+  }
+
+  /** Whether it is for runs that have no other. */
+  public boolean isToldAlone() {
+    return compareTo(LOST_LEADER) >= 0;
+  }
+
+  /** Whether it asks the cluster for other members, or for members of another kind. */
+  public boolean changesMembership() {
+    return compareTo(GROWTH) >= 0 && compareTo(SUCCESSION) <= 0;
+  }
+
+  /** All strikes of this kind in a run of this length; they do not overlap. */
+  public Stream<Strike> strikes(Chance chance, long horizonNanos) {
+    Chance own = chance.fork(name());
+    long averageGap = gap.draw(own);
+    Stream.Builder<Strike> strikes = Stream.builder();
+    long at = own.between(0, 2 * averageGap);
+    while (at < horizonNanos) {
+      Strike strike = new Strike(this, at, length.draw(own), own.nextLong());
+      strikes.add(strike);
+      at += strike.forNanos() + own.between(1, 2 * averageGap);
+    }
+    return strikes.build();
+  }
+
+  static FaultKind named(String name) {
+    for (FaultKind kind : values()) {
+      if (kind.toString().equals(name)) {
+        return kind;
+      }
+    }
+    throw new IllegalArgumentException("there is no fault " + name + "; there are " + all());
+  }
+
+  public static List<FaultKind> all() {
+    return List.of(values());
+  }
+
+  /** Its name in words with hyphens. */
+  @Override
+  public String toString() {
+    return words;
+  }
+}

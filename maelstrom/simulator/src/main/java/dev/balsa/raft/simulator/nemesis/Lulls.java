@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.nemesis;
+
+import dev.balsa.raft.simulator.Chance;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Times of a run in which nothing new goes wrong and what lasts is over. Without them a seed that
+ * drew many kinds of partitions has no leader for most of its time, serves nobody, and proves
+ * nothing; and what a cluster makes of its wounds is seen best when it is left alone.
+ */
+public final class Lulls {
+  private static final long SHORTEST_GAP = 4_000_000_000L;
+  private static final long LONGEST_GAP = 10_000_000_000L;
+
+  /** Enough for the slowest election, and some service after it. */
+  private static final long LENGTH = 3_500_000_000L;
+
+  private final List<Long> begins = new ArrayList<>();
+
+  public Lulls(Chance chance, long horizonNanos) {
+    long at = 0;
+    while ((at += chance.between(SHORTEST_GAP, LONGEST_GAP)) < horizonNanos) {
+      begins.add(at);
+      at += LENGTH;
+    }
+  }
+
+  /** What is left of these strikes. */
+  public Stream<Strike> spare(Stream<Strike> strikes) {
+    return strikes.filter(this::allows).map(this::shortened);
+  }
+
+  private boolean allows(Strike strike) {
+    for (long begin : begins) {
+      if (strike.atNanos() >= begin && strike.atNanos() < begin + LENGTH) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The strike, over when the next lull begins. */
+  private Strike shortened(Strike strike) {
+    for (long begin : begins) {
+      if (strike.atNanos() < begin) {
+        long length = Math.min(strike.forNanos(), begin - strike.atNanos());
+        return new Strike(strike.kind(), strike.atNanos(), length, strike.draw());
+      }
+    }
+    return strike;
+  }
+}

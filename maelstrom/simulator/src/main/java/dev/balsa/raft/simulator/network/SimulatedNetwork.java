@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.network;
+
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.time.Scheduler;
+import dev.balsa.raft.simulator.time.Trace;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The wires: what is put on one arrives later, or never, or twice, or after what was sent behind
+ * it.
+ */
+public final class SimulatedNetwork {
+  /** What stands at a wire's end. */
+  public interface Endpoint {
+    /** A frame arrives. */
+    void deliver(Frame frame);
+
+    /** Which run of the member this is; 0 while it is down. */
+    int boot();
+  }
+
+  /**
+   * How the wires behave.
+   *
+   * @param minDelayNanos the shortest time on the way
+   * @param maxDelayNanos the longest time on the way
+   * @param lossOneIn one in how many frames is lost; 0 for none
+   * @param duplicateOneIn one in how many arrives twice; 0 for none
+   * @param strayOneIn one in how many arrives a second time much later, across restarts of both
+   *     ends; 0 for none
+   * @param corruptOneIn one in how many arrives with a bit changed; 0 for none
+   * @param breakOneIn one in how many pieces of a snapshot breaks off its transfer; 0 for none
+   * @param isOrdered whether frames overtake each other never
+   */
+  public record Conditions(
+      long minDelayNanos,
+      long maxDelayNanos,
+      long lossOneIn,
+      long duplicateOneIn,
+      long strayOneIn,
+      long corruptOneIn,
+      long breakOneIn,
+      boolean isOrdered) {
+    /** A healthy network. */
+    public static final Conditions HEALTHY = new Conditions(50_000, 500_000, 0, 0, 0, 0, 0, true);
+
+    public Conditions withMaxDelay(long nanos) {
+      return new Conditions(
+          minDelayNanos,
+          nanos,
+          lossOneIn,
+          duplicateOneIn,
+          strayOneIn,
+          corruptOneIn,
+          breakOneIn,
+          isOrdered);
+    }
+
+    public Conditions withLoss(long oneIn) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          oneIn,
+          duplicateOneIn,
+          strayOneIn,
+          corruptOneIn,
+          breakOneIn,
+          isOrdered);
+    }
+
+    public Conditions withDuplicates(long oneIn) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          lossOneIn,
+          oneIn,
+          strayOneIn,
+          corruptOneIn,
+          breakOneIn,
+          isOrdered);
+    }
+
+    public Conditions withStrays(long oneIn) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          lossOneIn,
+          duplicateOneIn,
+          oneIn,
+          corruptOneIn,
+          breakOneIn,
+          isOrdered);
+    }
+
+    public Conditions withCorruption(long oneIn) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          lossOneIn,
+          duplicateOneIn,
+          strayOneIn,
+          oneIn,
+          breakOneIn,
+          isOrdered);
+    }
+
+    public Conditions withBreaks(long oneIn) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          lossOneIn,
+          duplicateOneIn,
+          strayOneIn,
+          corruptOneIn,
+          oneIn,
+          isOrdered);
+    }
+
+    public Conditions withOrder(boolean ordered) {
+      return new Conditions(
+          minDelayNanos,
+          maxDelayNanos,
+          lossOneIn,
+          duplicateOneIn,
+          strayOneIn,
+          corruptOneIn,
+          breakOneIn,
+          ordered);
+    }
+  }
+
+  /** The way from one member to another; the way back is another. */
+  private static final class Wire {
+    /** How many faults have cut it. */
+    private int cuts;
+
+    /** How many connections over it have ended otherwise than with a process. */
+    private int resets;
+
+    private boolean flaps;
+    private long lastArrival;
+  }
+
+  private static final long MAX_STRAY_NANOS = 30_000_000_000L;
+  private static final long MAX_REPLAY_NANOS = 1_000_000_000L;
+  private static final int HISTORY = 1_250;
+
+  /**
+   * One in how many frames is remembered. Prime: a round of heartbeats and answers among five has
+   * eight frames, and of each round the same one would be remembered.
+   */
+  private static final int REMEMBERED = 7;
+
+  private final Scheduler scheduler;
+  private final Chance chance;
+  private final Trace trace;
+
+  /** By id, and the way from one to another by both; they grow as members come. */
+  private Endpoint[] endpoints = {};
+
+  private Wire[][] wires = {};
+  private boolean[] clogged = {};
+
+  /** What waits at the ends of clogged wires. */
+  private final List<Runnable> heldUp = new ArrayList<>();
+
+  /** Some of the last frames that were sent, from which old ones are replayed. */
+  private final Frame[] history = new Frame[HISTORY];
+
+  private long sent;
+  private Conditions conditions = Conditions.HEALTHY;
+
+  public SimulatedNetwork(Scheduler scheduler, Chance chance, Trace trace) {
+    this.scheduler = scheduler;
+    this.chance = chance.fork("network");
+    this.trace = trace;
+  }
+
+  /** Puts a member at its place; ids are small and come in order. */
+  public void attach(long id, Endpoint endpoint) {
+    int size = (int) id + 1;
+    endpoints = Arrays.copyOf(endpoints, size);
+    clogged = Arrays.copyOf(clogged, size);
+    wires = Arrays.copyOf(wires, size);
+    for (int from = 0; from < size; from++) {
+      Wire[] known = wires[from] == null ? new Wire[0] : wires[from];
+      wires[from] = Arrays.copyOf(known, size);
+      for (int to = known.length; to < size; to++) {
+        wires[from][to] = new Wire();
+      }
+    }
+    endpoints[(int) id] = endpoint;
+  }
+
+  public void become(Conditions conditions) {
+    this.conditions = conditions;
+  }
+
+  public Conditions conditions() {
+    return conditions;
+  }
+
+  private Wire wire(long from, long to) {
+    return wires[(int) from][(int) to];
+  }
+
+  /** Cuts the way from one member to another; the way back is another. */
+  public void cut(long from, long to) {
+    wire(from, to).cuts++;
+  }
+
+  /** Takes back one cut. */
+  public void mend(long from, long to) {
+    wire(from, to).cuts--;
+  }
+
+  /** Ends the connections between these two: what is on its way is lost. */
+  public void reset(long one, long other) {
+    wire(one, other).resets++;
+    wire(other, one).resets++;
+  }
+
+  /** From now on a member's wires lose half of everything, or do no more. */
+  public void flap(long id, boolean flaps) {
+    for (int other = 0; other < wires.length; other++) {
+      wire(id, other).flaps = flaps;
+      wire(other, id).flaps = flaps;
+    }
+  }
+
+  /** From now on what a member is sent is held up, or that arrives at last. */
+  public void clog(long id, boolean isClogged) {
+    clogged[(int) id] = isClogged;
+    if (!isClogged) {
+      List<Runnable> waiting = List.copyOf(heldUp);
+      heldUp.clear();
+      waiting.forEach(Runnable::run);
+    }
+  }
+
+  /** Lets frames that were sent once arrive again within a second, chosen among the last ones. */
+  public void replay(Chance own, int count) {
+    int known = (int) Math.min((sent + REMEMBERED - 1) / REMEMBERED, HISTORY);
+    for (int i = 0; i < Math.min(count, sent); i++) {
+      Frame old = history[own.below(known)];
+      scheduler.after(own.between(0, MAX_REPLAY_NANOS), () -> deliver(old));
+    }
+  }
+
+  /** Whether frames get through both ways. */
+  boolean isConnected(long one, long other) {
+    return wire(one, other).cuts == 0 && wire(other, one).cuts == 0;
+  }
+
+  /** Tells one connection between these two from an earlier one; 0 while the other is down. */
+  long connection(long from, long to) {
+    int boot = boot(to);
+    return boot == 0 ? 0 : ((long) wire(from, to).resets << 32) + boot;
+  }
+
+  /** Which run of the member there is, 0 if it is down. */
+  int boot(long id) {
+    return endpoints[(int) id].boot();
+  }
+
+  /** How long something takes on its way now. */
+  long drawDelay() {
+    return chance.between(conditions.minDelayNanos, conditions.maxDelayNanos);
+  }
+
+  /** Whether the connection breaks over which a piece of a snapshot is to arrive now. */
+  boolean breaksTransfer() {
+    return chance.oneIn(conditions.breakOneIn);
+  }
+
+  /** Puts a frame on the wire. */
+  void send(Frame frame) {
+    if (sent % REMEMBERED == 0) {
+      history[(int) (sent / REMEMBERED % HISTORY)] = frame;
+    }
+    sent++;
+    Wire wire = wire(frame.from(), frame.to());
+    if (wire.cuts > 0) {
+      return;
+    }
+    if (chance.oneIn(conditions.lossOneIn) || wire.flaps && chance.oneIn(2)) {
+      trace.note("lost", frame.from(), frame.to(), "to m" + frame.to());
+      return;
+    }
+    Frame arriving = chance.oneIn(conditions.corruptOneIn) ? damaged(frame) : frame;
+    deliverLater(wire, arriving);
+    if (chance.oneIn(conditions.duplicateOneIn)) {
+      deliverLater(wire, frame);
+    }
+    if (chance.oneIn(conditions.strayOneIn)) {
+      long delay = chance.between(conditions.maxDelayNanos, MAX_STRAY_NANOS);
+      scheduler.after(delay, () -> deliver(frame));
+    }
+  }
+
+  private void deliver(Frame frame) {
+    endpoints[(int) frame.to()].deliver(frame);
+  }
+
+  private Frame damaged(Frame frame) {
+    byte[] damaged = frame.bytes().clone();
+    int bit = chance.below(damaged.length * Byte.SIZE);
+    damaged[bit / Byte.SIZE] ^= (byte) (1 << bit % Byte.SIZE);
+    return new Frame(frame.from(), frame.to(), damaged);
+  }
+
+  private void deliverLater(Wire wire, Frame frame) {
+    long arrival = scheduler.now() + drawDelay();
+    if (conditions.isOrdered) {
+      arrival = Math.max(arrival, wire.lastArrival + 1);
+    }
+    wire.lastArrival = Math.max(arrival, wire.lastArrival);
+    int senderBoot = boot(frame.from());
+    long connection = connection(frame.from(), frame.to());
+    scheduler.after(arrival - scheduler.now(), () -> arrive(wire, senderBoot, connection, frame));
+  }
+
+  private void arrive(Wire wire, int senderBoot, long connection, Frame frame) {
+    if (clogged[(int) frame.to()]) {
+      heldUp.add(() -> arrive(wire, senderBoot, connection, frame));
+      return;
+    }
+    // A connection ends with either process; only strays outlive it.
+    if (boot(frame.from()) == senderBoot
+        && connection(frame.from(), frame.to()) == connection
+        && wire.cuts == 0) {
+      deliver(frame);
+    }
+  }
+}

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.network;
+
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.HeartbeatResponse;
+import dev.balsa.raft.message.MalformedMessageException;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.MessageCodec;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.util.TreeMap;
+
+/**
+ * A transport of one run of one member, over the simulated network: connections that have to be
+ * made and can break, handshakes, and snapshots on a way of their own.
+ */
+public final class SimulatedTransport implements Transport {
+  private static final long SHORTEST_PAUSE = 20_000_000;
+  private static final long LONGEST_PAUSE = 160_000_000;
+
+  private enum State {
+    DISCONNECTED,
+    CONNECTING,
+    CONNECTED
+  }
+
+  private static final class Peer {
+    private State state = State.DISCONNECTED;
+
+    /** Which connection it is, for there may be a later one. */
+    private long connection;
+
+    /** How long it is at most until the next attempt, if this one fails. */
+    private long pauseNanos = SHORTEST_PAUSE;
+
+    private boolean toldUnreachable;
+
+    /** The last heartbeat that it was sent, or answer to one. */
+    private Message beat;
+
+    private long beatGroup;
+    private Frame beatFrame;
+  }
+
+  private final Surroundings world;
+  private final TransportOwner owner;
+  private final MessageCodec codec;
+
+  /** By id; null for who is none. */
+  private final Peer[] peers = new Peer[(int) Observed.MAX_MEMBERS];
+
+  /** Whom this run has let in, by data directory: the latest start of each. */
+  private final TreeMap<Long, LogIdentity> met = new TreeMap<>();
+
+  private LogIdentity self;
+  private Listener listener;
+  private boolean closed;
+  private int snapshotsBeingSent;
+
+  public SimulatedTransport(Surroundings world, TransportOwner owner) {
+    this.world = world;
+    this.owner = owner;
+    this.codec = owner.isOfNextVersion() ? new NextCodec(world.codec()) : world.codec();
+  }
+
+  long id() {
+    return owner.id();
+  }
+
+  TransportOwner owner() {
+    return owner;
+  }
+
+  Listener listener() {
+    return listener;
+  }
+
+  /** Whether it has started and is not closed. */
+  boolean isOpen() {
+    return listener != null && !closed;
+  }
+
+  /** Whether it is this member that is meant. */
+  boolean isMember(MemberId member) {
+    return self != null && self.member().matches(member);
+  }
+
+  @Override
+  public void start(LogIdentity self, Listener listener) {
+    this.self = self;
+    this.listener = listener;
+    for (int id = 0; id < peers.length; id++) {
+      if (peers[id] != null) {
+        connect(id, peers[id]);
+      }
+    }
+  }
+
+  @Override
+  public void addPeer(long id, String address) {
+    if (peers[(int) id] == null) {
+      peers[(int) id] = new Peer();
+    }
+    if (isOpen()) {
+      connect(id, peers[(int) id]);
+    }
+  }
+
+  @Override
+  public void removePeer(long id) {
+    peers[(int) id] = null;
+    world.network().reset(id(), id);
+  }
+
+  @Override
+  public void send(long group, Message message) {
+    if (!isOpen() || !owner.isRunning()) {
+      return;
+    }
+    owner.onSend(message);
+    long to = message.to();
+    Peer peer = peers[(int) to];
+    if (peer == null) {
+      return;
+    }
+    if (peer.state == State.CONNECTED && peer.connection != world.network().connection(id(), to)) {
+      peer.state = State.DISCONNECTED;
+    }
+    if (peer.state != State.CONNECTED) {
+      connect(to, peer);
+      tellUnreachable(to, peer);
+      return;
+    }
+    Frame frame = frame(group, message, to, peer);
+    world.trace().note("send", id(), frame.digest(), message);
+    world.network().send(frame);
+  }
+
+  /** Most heartbeats and their answers say what the last one did, and so have the same bytes. */
+  private Frame frame(long group, Message message, long to, Peer peer) {
+    if (!(message instanceof Heartbeat || message instanceof HeartbeatResponse)) {
+      return Frame.of(id(), to, codec.encode(group, message));
+    }
+    if (group != peer.beatGroup || !message.equals(peer.beat)) {
+      peer.beatGroup = group;
+      peer.beat = message;
+      peer.beatFrame = Frame.of(id(), to, codec.encode(group, message));
+    }
+    return peer.beatFrame;
+  }
+
+  @Override
+  public boolean isReachable(long id) {
+    Peer peer = peers[(int) id];
+    return peer != null
+        && peer.state == State.CONNECTED
+        && peer.connection == world.network().connection(id(), id);
+  }
+
+  @Override
+  public void flush() {}
+
+  /** A frame came off the wire. */
+  public void receive(Frame frame) {
+    if (!isOpen()) {
+      return;
+    }
+    MessageCodec.Envelope envelope;
+    try {
+      envelope = frame.decode(codec);
+    } catch (MalformedMessageException e) {
+      world.trace().note("malformed", id(), frame.digest(), e.getMessage());
+      return;
+    }
+    world.trace().note("receive", id(), frame.digest(), envelope.message());
+    listener.onMessage(envelope.group(), envelope.message());
+  }
+
+  private void tellUnreachable(long id, Peer peer) {
+    if (!peer.toldUnreachable) {
+      peer.toldUnreachable = true;
+      later(0, () -> listener.onUnreachable(id));
+    }
+  }
+
+  private void connect(long id, Peer peer) {
+    if (peer.state != State.DISCONNECTED) {
+      return;
+    }
+    peer.state = State.CONNECTING;
+    connectAfter(0, id, peer);
+  }
+
+  private void connectAfter(long pauseNanos, long id, Peer peer) {
+    later(pauseNanos + world.network().drawDelay() * 2, () -> onConnected(id, peer));
+  }
+
+  private void onConnected(long id, Peer peer) {
+    if (peers[(int) id] != peer) {
+      return;
+    }
+    SimulatedTransport remote = world.directory().find(id);
+    if (remote == null
+        && world.network().isConnected(id(), id)
+        && world.chance().between(0, 1) == 0) {
+      // Its process was killed. The other half of those that are down are machines without power.
+      listener.onGone(id);
+    }
+    if (remote == null || !remote.isOpen() || !isReachable(remote)) {
+      retryLater(id, peer);
+      return;
+    }
+    Handshake handshake = Handshake.of(self, listener, new MemberId(id, 0));
+    RefusedHandshake refused = remote.listener.onHandshake(handshake);
+    if (refused != null) {
+      HandshakeRefusal reason = refused.reason();
+      world.trace().note("refused", id(), reason.ordinal(), "by m" + id + ": " + reason);
+      listener.onRefused(id, refused);
+      retryLater(id, peer);
+      return;
+    }
+    world.trace().note("connected", id(), id, "to m" + id);
+    if (self.clusterId() != remote.self.clusterId()) {
+      owner.onStrangerLetIn(remote.id());
+    }
+    owner.onLetIn(remote.owner.observed(), remote.isDeceivedBy(self));
+    peer.state = State.CONNECTED;
+    peer.connection = world.network().connection(id(), id);
+    peer.pauseNanos = SHORTEST_PAUSE;
+    peer.toldUnreachable = false;
+  }
+
+  /**
+   * Whether this member has let in who it should not have: it has seen a later start of that
+   * directory, or its configuration names another one.
+   */
+  private boolean isDeceivedBy(LogIdentity peer) {
+    LogIdentity seen = met.get(peer.member().incarnation());
+    Member named = owner.membership().member(peer.member().id());
+    if (seen == null || seen.bootEpoch() < peer.bootEpoch()) {
+      met.put(peer.member().incarnation(), peer);
+      return named != null && !named.memberId().matches(peer.member());
+    }
+    return !seen.equals(peer);
+  }
+
+  /** Somebody who knows the cluster's id connects, and will send nothing. */
+  public void acceptIdle(MemberId stranger) {
+    world.trace().note("idle", id(), stranger.id(), stranger);
+    listener.onHandshake(
+        new Handshake(self.clusterId(), stranger, self.member(), 1, 0, "stranger:7000"));
+  }
+
+  private void retryLater(long id, Peer peer) {
+    long pause = world.chance().between(peer.pauseNanos / 2, peer.pauseNanos);
+    peer.pauseNanos = Math.min(2 * peer.pauseNanos, LONGEST_PAUSE);
+    connectAfter(pause, id, peer);
+  }
+
+  /** Whether this one and the other can exchange bytes now. */
+  boolean isReachable(SimulatedTransport remote) {
+    return world.network().isConnected(id(), remote.id()) && !remote.owner.isPaused();
+  }
+
+  @Override
+  public void fetchSnapshot(SnapshotRequest request, SnapshotReceiver receiver) {
+    new SnapshotTransfer(world, this, request, receiver).begin();
+  }
+
+  /** Opens a snapshot that a peer asks for; null if it is gone. */
+  SnapshotStore.Source openSnapshot(SnapshotRequest request) throws IOException {
+    SnapshotStore.Source source = listener.openSnapshot(request.group(), request.snapshot());
+    snapshotsBeingSent += source == null ? 0 : 1;
+    return source;
+  }
+
+  /** Nobody reads this one any more. */
+  void closeSnapshot(SnapshotStore.Source source) {
+    snapshotsBeingSent--;
+    try {
+      source.close();
+    } catch (IOException e) {
+      world.trace().note("not closed", id(), e.getMessage());
+    }
+  }
+
+  public int snapshotsBeingSent() {
+    return snapshotsBeingSent;
+  }
+
+  /** Lets this happen later, unless the member is down by then. */
+  void later(long delayNanos, Runnable action) {
+    owner.later(
+        delayNanos,
+        () -> {
+          if (!closed) {
+            action.run();
+          }
+        });
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+  }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.network;
+
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.simulator.check.Observed;
+
+/** A member, as its transport sees it. */
+public interface TransportOwner {
+  long id();
+
+  Observed observed();
+
+  /** The configuration in force. */
+  Membership membership();
+
+  /** Whether the process is there; it may be paused. */
+  boolean isRunning();
+
+  boolean isPaused();
+
+  /** Whether it runs a version that says more in each message than today's. */
+  boolean isOfNextVersion();
+
+  /** Lets this happen on this run of the member; after its pause if it is paused then. */
+  void later(long delayNanos, Runnable action);
+
+  /**
+   * Does this as the member: if its disk fails under it, the member crashes.
+   *
+   * @return false if the member is down or paused
+   */
+  boolean run(Runnable action);
+
+  /** Tells when this run of the member has crashed. */
+  void onCrash(Runnable action);
+
+  /** The member's host sends this. */
+  void onSend(Message message);
+
+  /**
+   * A peer lets this member in.
+   *
+   * @param knowsBetter whether the peer can know that this is not the member's directory
+   */
+  void onLetIn(Observed peer, boolean knowsBetter);
+
+  /** A member of another cluster has taken this one for one of its own. */
+  void onStrangerLetIn(long stranger);
+}

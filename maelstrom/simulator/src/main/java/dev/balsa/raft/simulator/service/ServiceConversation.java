@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.service;
+
+import dev.balsa.raft.checker.Budget;
+import dev.balsa.raft.checker.FailurePicture;
+import dev.balsa.raft.checker.History;
+import dev.balsa.raft.checker.Linearizability;
+import dev.balsa.raft.checker.LogReplay;
+import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.checker.Operation;
+import dev.balsa.raft.checker.Recorder;
+import dev.balsa.raft.simulator.Call;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.Service;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict.Violation;
+import dev.balsa.raft.spi.StateMachine;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Function;
+
+/**
+ * Writes the history of a service's clients down, and compares it with the service's model: once
+ * with the committed log, which is an order that has to explain every answer, and once without it.
+ */
+public final class ServiceConversation<M extends StateMachine<R>, R, I, O>
+    implements Conversation<R> {
+  private static final Budget CONFIRMATION = Budget.STANDARD.steps(20_000).bytes(32 << 20);
+  private static final Budget EXPLANATION = Budget.STANDARD.steps(5_000_000);
+
+  private final Service<M, R, I, O> service;
+  private final Recorder<I, O> recorder = new Recorder<>();
+
+  /** What a command's bytes mean. */
+  private final Map<ByteBuffer, I> inputs = new LinkedHashMap<>();
+
+  /** By operation: the index in Raft's log behind which it took effect; 0 if nobody knows. */
+  private final List<Long> indexes = new ArrayList<>();
+
+  private final List<Boolean> isCommand = new ArrayList<>();
+
+  public ServiceConversation(Service<M, R, I, O> service) {
+    this.service = service;
+  }
+
+  @Override
+  public Question<R> next(Chance chance, long client, long sequence) {
+    return new ServiceQuestion(client, service.call(chance, client, sequence));
+  }
+
+  private final class ServiceQuestion implements Question<R> {
+    private final long client;
+    private final Call<M, R, I, O> call;
+    private Recorder<I, O>.Call noted;
+    private int id;
+
+    ServiceQuestion(long client, Call<M, R, I, O> call) {
+      this.client = client;
+      this.call = call;
+    }
+
+    @Override
+    public byte[] command() {
+      return call.command();
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // every machine of the simulation comes from the service
+    public Object query(StateMachine<R> machine) {
+      return call.query((M) machine);
+    }
+
+    @Override
+    public void called(long nanos) {
+      id = isCommand.size();
+      isCommand.add(!call.isRead());
+      indexes.add(0L);
+      noted = recorder.call(client, nanos, call.input());
+      if (!call.isRead()) {
+        inputs.put(ByteBuffer.wrap(call.command()), call.input());
+      }
+    }
+
+    @Override
+    public void applied(long nanos, long index, R result) {
+      indexes.set(id, index);
+      noted.ok(nanos, call.output(result));
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // it is what query returned
+    public void read(long nanos, long index, Object answer) {
+      indexes.set(id, index);
+      noted.ok(nanos, (O) answer);
+    }
+
+    @Override
+    public void refused(long nanos) {
+      noted.failed(nanos);
+    }
+
+    @Override
+    public void unknown(long nanos) {
+      noted.unknown(nanos);
+    }
+
+    @Override
+    public String toString() {
+      return call.input().toString();
+    }
+  }
+
+  @Override
+  public Judgement judge(SortedMap<Long, byte[]> commands) {
+    return judge(service.model(), commands);
+  }
+
+  private <S> Judgement judge(Model<S, I, O> model, SortedMap<Long, byte[]> commands) {
+    History<I, O> history = recorder.history();
+    Violation mismatch =
+        LogReplay.check(model, history, log(commands), places(commands))
+            .map(ServiceConversation::violation)
+            .orElse(null);
+    // The log is an order that explains the history, so nothing hangs on what a search without it
+    // finds; but what it finds must be the same.
+    Budget budget = mismatch == null ? CONFIRMATION : EXPLANATION;
+    Linearizability.Report<S, I, O> report = Linearizability.check(model, history, budget);
+    if (report.failure() == null) {
+      return new Judgement(mismatch, null);
+    }
+    Violation violation = new Violation(Property.LINEARIZABILITY, report.failure().toString());
+    return new Judgement(violation, FailurePicture.html(report.failure()));
+  }
+
+  private List<I> log(SortedMap<Long, byte[]> commands) {
+    List<I> log = new ArrayList<>(commands.size());
+    commands.values().forEach(command -> log.add(inputs.get(ByteBuffer.wrap(command))));
+    return log;
+  }
+
+  /** Raft's log has entries of its own between the commands, which the model knows nothing of. */
+  private Function<Operation<I, O>, LogReplay.Place> places(SortedMap<Long, byte[]> commands) {
+    long[] known = commands.keySet().stream().mapToLong(Long::longValue).toArray();
+    return operation -> {
+      int found = Arrays.binarySearch(known, indexes.get(operation.id()));
+      long upToThere = found < 0 ? -(found + 1) : found + 1;
+      return new LogReplay.Place(upToThere, isCommand.get(operation.id()));
+    };
+  }
+
+  private static Violation violation(LogReplay.Mismatch<?, ?> mismatch) {
+    Property property =
+        switch (mismatch.kind()) {
+          case REAL_TIME -> Property.LINEARIZABILITY;
+          case RESULT -> Property.MODEL;
+          case ENTRY, TOO_OFTEN -> Property.OUTCOMES;
+        };
+    return new Violation(property, mismatch.toString());
+  }
+}

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.story;
+
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.cluster.Client;
+import dev.balsa.raft.simulator.cluster.Settings;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.fault.DiskFaults;
+import dev.balsa.raft.simulator.fault.MemberFaults;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.wal.sim.CrashMode;
+import java.util.List;
+
+/** What happens to processes and disks, and what a cluster owes its users meanwhile and after. */
+public final class MemberStories {
+  private MemberStories() {}
+
+  /** P03: one after the other is killed, every two seconds. */
+  public static final class RollingKill extends Story {
+    private static final long PERIOD = 2_000_000_000;
+
+    public RollingKill(World<?> world, Chance chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      kill(0);
+      requireProgress(SOMEDAY);
+      return true;
+    }
+
+    private void kill(int turn) {
+      List<? extends SimulatedMember<?>> members = world.members();
+      members.get(turn % members.size()).crash(CrashMode.KEEP_ALL);
+      after(PERIOD, () -> kill(turn + 1));
+    }
+  }
+
+  /** P05: a majority stands still, long enough to be given up, and goes on. */
+  public static final class PausedMajority extends Story {
+    public PausedMajority(World<?> world, Chance chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      Runnable resume = MemberFaults.majorityPause(world, chance);
+      repairLater(resume);
+      after(timeouts(5), () -> goOn(resume));
+      return true;
+    }
+
+    private void goOn(Runnable resume) {
+      resume.run();
+      requireWithin(
+          10,
+          () -> settledLeader() != null,
+          "not all follow one leader",
+          () -> after(1, this::tell));
+    }
+  }
+
+  /** P08: one member dies as soon as it runs, a thousand times. */
+  public static final class KilledForever extends Story {
+    /** What a log keeps in reserve, which is much where little is written. */
+    private static final long SPARE_BYTES = 1 << 20;
+
+    public KilledForever(World<?> world, Chance chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> victim = world.anyMember(chance);
+      repairLater(MemberFaults.killLoop(world, chance, victim));
+      watchDisk(victim);
+      requireProgress(SOMEDAY);
+      return true;
+    }
+
+    /** Each start may leave something behind: files half made, and logs never compacted. */
+    private void watchDisk(SimulatedMember<?> victim) {
+      long others =
+          world.members().stream()
+              .filter(member -> member != victim)
+              .mapToLong(member -> member.disk().usedBytes())
+              .max()
+              .orElse(0);
+      require(
+          victim.disk().usedBytes() <= 2 * others + SPARE_BYTES,
+          "the disk of m" + victim.id() + " fills up with every start");
+      after(LOOK_AGAIN, () -> watchDisk(victim));
+    }
+  }
+
+  /** T01: leadership is to go to somebody who dies, or is cut off, and writes go on soon. */
+  public static final class VainTransfer<R> extends Story {
+    private final World<R> all;
+
+    public VainTransfer(World<R> world, Chance chance) {
+      super(world, chance);
+      this.all = world;
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> settled = settledLeader();
+      if (settled == null) {
+        return false;
+      }
+      SimulatedMember<R> leader = all.member(settled.id());
+      SimulatedMember<?> target = anyFollower(leader);
+      if (chance.oneIn(2)) {
+        target.crash(CrashMode.KEEP_ALL);
+      } else {
+        repairLater(NetworkFaults.isolate(world, target));
+      }
+      leader.run(() -> leader.node().transferLeadership(target.id()));
+      long term = leader.view().term();
+      after(timeouts(1) + 2 * Settings.TICK_NANOS, () -> write(leader, term));
+      return true;
+    }
+
+    /** As long as leadership is being handed over, the leader takes no proposals. */
+    private void write(SimulatedMember<R> leader, long term) {
+      if (!leader.isLeader() || leader.view().term() > term) {
+        return;
+      }
+      Client<R> client = all.clients().get(0);
+      Runnable write =
+          () ->
+              client.propose(
+                  leader,
+                  "write after a hand-over that failed",
+                  client.nextCommand(),
+                  succeeded ->
+                      require(
+                          succeeded || !leader.isLeader() || leader.view().term() > term,
+                          "m" + leader.id() + " still takes no proposals"));
+      leader.run(write);
+    }
+  }
+
+  /** D02, D03: the disks of a majority are full, and get room again. */
+  public static final class FullMajority extends Story {
+    public FullMajority(World<?> world, Chance chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      Runnable free = DiskFaults.majorityFull(world, chance);
+      repairLater(free);
+      after(
+          timeouts(1 + chance.below(SOMEDAY)),
+          () -> {
+            free.run();
+            requireProgress(10);
+          });
+      return true;
+    }
+  }
+
+  /** D04: the leader's disk stands still, for ten seconds from the first write that meets it. */
+  public static final class StalledLeader extends Story {
+    private static final long LENGTH = 10_000_000_000L;
+
+    public StalledLeader(World<?> world, Chance chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null) {
+        return false;
+      }
+      Runnable goOn = () -> leader.disk().stall(false);
+      repairLater(goOn);
+      leader.disk().stall(true);
+      awaitWrite(leader, goOn);
+      return true;
+    }
+
+    /** Nobody can tell that a disk stands still that has nothing to do. */
+    private void awaitWrite(SimulatedMember<?> leader, Runnable goOn) {
+      if (leader.view().durableIndex() == leader.view().lastIndex()) {
+        after(Settings.TICK_NANOS, () -> awaitWrite(leader, goOn));
+        return;
+      }
+      after(LENGTH, goOn);
+      requireSuccessor(
+          leader, 10, next -> requireSteady(next, "the disk of m" + leader.id() + " stalls"));
+    }
+  }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.time;
+
+import java.util.function.LongSupplier;
+
+/** A member's monotonic clock: begins anywhere, may be fast or slow, stand still, or jump ahead. */
+public final class MemberClock {
+  private static final int FROZEN = -1_000;
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private final LongSupplier world;
+  private final Runnable onChange;
+
+  /** What it showed when its rate changed last, and when that was. */
+  private long shown;
+
+  private long changedAt;
+
+  /** How much it is ahead of the world's after a second, in milliseconds. */
+  private int perMille;
+
+  /**
+   * A clock that goes right.
+   *
+   * @param world tells the nanoseconds since the world began
+   * @param begin what it shows then
+   * @param onChange what to do when its rate has changed, or it has jumped
+   */
+  public MemberClock(LongSupplier world, long begin, Runnable onChange) {
+    this.world = world;
+    this.shown = begin;
+    this.onChange = onChange;
+  }
+
+  public long nanos() {
+    long elapsed = world.getAsLong() - changedAt;
+    return shown + elapsed + elapsed / 1000 * perMille;
+  }
+
+  /** How long it takes in the world until it shows this; for ever if it stands still. */
+  public long worldNanosUntil(long nanos) {
+    if (nanos <= nanos()) {
+      return 0;
+    }
+    return perMille == FROZEN ? NEVER : (nanos - nanos()) * 1000 / (1000 + perMille);
+  }
+
+  /** From now on it is that much too fast, or too slow if negative. */
+  public void drift(int newPerMille) {
+    change(0, newPerMille);
+  }
+
+  public void freeze() {
+    change(0, FROZEN);
+  }
+
+  /** Jumps ahead. */
+  public void step(long nanos) {
+    change(nanos, perMille);
+  }
+
+  private void change(long step, int newPerMille) {
+    shown = nanos() + step;
+    changedAt = world.getAsLong();
+    perMille = newPerMille;
+    onChange.run();
+  }
+}

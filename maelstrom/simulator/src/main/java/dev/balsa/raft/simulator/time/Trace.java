@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.time;
+
+import dev.balsa.raft.message.Message;
+import java.util.Locale;
+import java.util.function.Consumer;
+
+/**
+ * What happened: a hash over every event since the world began, and the last of them for people to
+ * read.
+ *
+ * <p>Two runs of one seed have the same hash, or something in them is not determined by the seed.
+ */
+public final class Trace {
+  private static final int KEPT = 2_000;
+
+  private final Scheduler scheduler;
+  private final long[] times = new long[KEPT];
+  private final String[] kinds = new String[KEPT];
+  private final long[] members = new long[KEPT];
+  private final Object[] details = new Object[KEPT];
+  private Consumer<String> reader;
+  private long count;
+  private long hash;
+
+  public Trace(Scheduler scheduler) {
+    this.scheduler = scheduler;
+  }
+
+  /**
+   * Notes an event.
+   *
+   * @param what its kind
+   * @param member whom it befell, 0 for nobody
+   * @param digest what distinguishes it from others of its kind; goes into the hash
+   * @param detail for people; its text must never change afterwards
+   */
+  public void note(String what, long member, long digest, Object detail) {
+    long kind = (what.hashCode() + member) * 0x9e3779b97f4a7c15L;
+    hash = Digests.mix(Digests.mix(hash ^ scheduler.now()) + kind ^ digest);
+    int at = (int) (count % KEPT);
+    times[at] = scheduler.now();
+    kinds[at] = what;
+    members[at] = member;
+    details[at] = detail;
+    if (reader != null) {
+      reader.accept(line(scheduler.now(), what, member, detail));
+    }
+    count++;
+  }
+
+  /** From now on each event is told to somebody as well. */
+  public void tell(Consumer<String> newReader) {
+    reader = newReader;
+  }
+
+  /** Notes an event that its text describes in full. */
+  public void note(String what, long member, String detail) {
+    note(what, member, detail.hashCode(), detail);
+  }
+
+  /** How many events there were. */
+  public long count() {
+    return count;
+  }
+
+  /** 16 hex digits over every event. */
+  public String hash() {
+    return String.format("%016x", Digests.mix(hash ^ count));
+  }
+
+  /** The last {@code lines} events, a line each, oldest first. */
+  public String last(int lines) {
+    StringBuilder text = new StringBuilder();
+    long from = Math.max(0, count - Math.min(lines, KEPT));
+    for (long i = from; i < count; i++) {
+      int at = (int) (i % KEPT);
+      text.append(line(times[at], kinds[at], members[at], details[at])).append('\n');
+    }
+    return text.toString();
+  }
+
+  /** How something has ended. Where a failure came from says nothing new, and is long. */
+  public static String outcome(Object result, Throwable failure) {
+    return failure == null ? "with " + result : "refused or unknown: " + failure;
+  }
+
+  /** Written only when somebody asks: most runs are never read. */
+  private static String line(long at, String what, long member, Object detail) {
+    String who = member == 0 ? "  " : "m" + member;
+    String text = detail instanceof Message message ? describe(message) : detail.toString();
+    return String.format(Locale.ROOT, "%14.6f ms  %s  %-12s %s", at / 1e6, who, what, text);
+  }
+
+  private static String describe(Message message) {
+    return "m"
+        + message.from()
+        + " -> m"
+        + message.to()
+        + " "
+        + message.toString().replaceAll("route=Route\\[[^]]*\\], |\\[B@", "");
+  }
+}
