@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.AppendEntriesResponse;
+import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
@@ -16,10 +17,13 @@ import dev.balsa.raft.trace.TraceEvent;
  * Only who may win stands, or is encouraged to: a voter (dissertation, section 4.2) whose log is up
  * to date (paper, section 5.4.1; dissertation, sections 3.10 and 9.6). Anybody else does harm only
  * now and then, by deposing a leader; so the rule is watched, and not what comes of breaking it.
- * And who may win is not refused by a member whose vote is free.
+ * Who may win is not refused by a member whose vote is free, or kept from it by a leader that
+ * cannot write.
  */
 public final class Candidacy implements Checker {
   private final Verdict verdict;
+
+  private final long electionTicks;
 
   /** After how many ticks without a completion a disk counts as stalled. */
   private final long stallTicks;
@@ -28,7 +32,8 @@ public final class Candidacy implements Checker {
   private final PerMember<long[]> acknowledged = new PerMember<>();
 
   Candidacy(Verdict verdict, NodeOptions options) {
-    this.stallTicks = 2L * options.electionTicks();
+    this.electionTicks = options.electionTicks();
+    this.stallTicks = 2 * electionTicks;
     this.verdict = verdict;
   }
 
@@ -67,7 +72,14 @@ public final class Candidacy implements Checker {
       requireFair(member, view, request, vote.granted());
     } else if (message instanceof TimeoutNow order) {
       requireHeir(member, view, order.to());
+    } else if (message instanceof Heartbeat && hasOutstayed(view)) {
+      verdict.violated(Property.CANDIDACY, member + " leads on, and its disk has stalled");
     }
+  }
+
+  /** Whether a leader whose disk has stalled has had the time for any hand-over to fail. */
+  private boolean hasOutstayed(NodeView view) {
+    return view.diskWaitTicks() > stallTicks + electionTicks && view.unaskedTicks() > electionTicks;
   }
 
   /** Spelled out, apart from the comparison that the core goes by. */

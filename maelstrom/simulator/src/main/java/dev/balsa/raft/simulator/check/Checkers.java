@@ -172,6 +172,7 @@ public final class Checkers implements Checker {
     candidacy.onRoleChanged(member, before, now);
     reads.onRoleChanged(member, before, now);
     resources.onRoleChanged(member, before, now);
+    durability.onRoleChanged(member, before, now);
     stability.onRoleChanged(member, before, now);
     replication.onRoleChanged(member, before, now);
   }

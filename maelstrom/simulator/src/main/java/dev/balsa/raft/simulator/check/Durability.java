@@ -8,6 +8,8 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.trace.TraceEvent;
 
 /**
  * What leaves a member as a promise is durable there before, and what is durable is found again
@@ -61,6 +63,14 @@ public final class Durability implements Checker {
                 + " and the log to "
                 + member.acknowledged().lastIndex());
       }
+    }
+  }
+
+  /** After a crash it could win the term again, and write other entries under the same ids. */
+  @Override
+  public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
+    if (now.role() == RoleType.LEADER) {
+      requireVote(member, member.acknowledged().hardState(), now.term(), member.id());
     }
   }
 

@@ -42,12 +42,15 @@ public final class NodeView implements TraceSink {
   /** The tick at which the disk last completed something, or began to owe something. */
   private long diskMovedAt;
 
+  /** The tick at which it was last asked to hand over. */
+  private long transferAskedAt;
+
   @Override
   public void on(TraceEvent event) {
     changed |= !onRoutine(event) && (onProgress(event) || onLog(event) || onRole(event));
   }
 
-  /** What happens all the time, and changes nothing that a turn is checked for. */
+  /** What changes nothing that a turn is checked for. */
   private boolean onRoutine(TraceEvent event) {
     if (event instanceof TraceEvent.Received received) {
       cause = received.message();
@@ -60,6 +63,8 @@ public final class NodeView implements TraceSink {
         diskMovedAt = ticks - diskWaitTicks();
         lastWrite = ready.number();
       }
+    } else if (event instanceof TraceEvent.TransferAsked) {
+      transferAskedAt = ticks;
     } else {
       return false;
     }
@@ -167,6 +172,11 @@ public final class NodeView implements TraceSink {
   /** For how many ticks its disk has completed nothing of what it owes. */
   long diskWaitTicks() {
     return lastWritten < lastWrite ? ticks - diskMovedAt : 0;
+  }
+
+  /** For how many ticks nobody has asked it to hand over. */
+  long unaskedTicks() {
+    return ticks - transferAskedAt;
   }
 
   /** Whether anything is different from when this was asked last. */

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.NodeView;
@@ -72,7 +73,7 @@ final class MemberRun<R> implements Turns.Member {
         RaftHost.builder(member.clock()::nanos)
             .storage(storage)
             .transport(wiring.transport(member.id(), transport))
-            .options(world.options())
+            .options(drawOptions())
             .listener(listener())
             .trace(group -> this::onTrace)
             .build();
@@ -81,18 +82,29 @@ final class MemberRun<R> implements Turns.Member {
         isFounder
             ? host.group(Observed.GROUP, machine, world.bootstrap())
             : host.join(Observed.GROUP, machine, contacts);
-    log = find(host, "log");
-    snapshots = find(host, "snapshot");
-    host.agents()
-        .forEach(agent -> turns.add(new Turns(agent, this, () -> world.scheduler().now())));
+    List<Agent> agents = host.agents();
+    log = find(agents, "log");
+    snapshots = find(agents, "snapshot");
+    agents.forEach(agent -> turns.add(new Turns(agent, this, () -> world.scheduler().now())));
     host.start();
   }
 
-  private static Agent find(RaftHost host, String name) {
-    return host.agents().stream()
-        .filter(agent -> agent.name().equals(name))
-        .findFirst()
-        .orElse(null);
+  /**
+   * Where pre-vote is off, it is being switched on and taken back start by start: all that a
+   * cluster owes without it, it owes in any mixture.
+   */
+  private NodeOptions drawOptions() {
+    boolean isSwitched = !world.options().preVote() && member.chance().oneIn(3);
+    return isSwitched ? Settings.drawWithPreVote(world.chance()) : world.options();
+  }
+
+  private static Agent find(List<Agent> agents, String name) {
+    for (Agent agent : agents) {
+      if (agent.name().equals(name)) {
+        return agent;
+      }
+    }
+    return null;
   }
 
   private NodeListener listener() {

@@ -19,7 +19,17 @@ public final class Settings {
 
   private Settings() {}
 
+  /** What holds for all members of the world that has this chance. */
   public static NodeOptions draw(Chance chance) {
+    return builder(chance).build();
+  }
+
+  /** The same, for a member on which pre-vote has been switched on. */
+  static NodeOptions drawWithPreVote(Chance chance) {
+    return builder(chance).preVote(true).build();
+  }
+
+  private static NodeOptions.Builder builder(Chance chance) {
     Chance own = chance.fork("settings");
     int electionTicks = (int) own.logUniform(MIN_ELECTION_TICKS, MAX_ELECTION_TICKS);
     return NodeOptions.builder()
@@ -39,7 +49,6 @@ public final class Settings {
         .checkQuorum(!own.oneIn(8))
         .maxBytesPerAppend((int) own.logUniform(1, 1 << 16))
         .maxUncommittedBytes(own.logUniform(1 << 10, 1 << 20))
-        .entryCacheBytes(own.oneIn(3) ? 0 : own.logUniform(1 << 8, 1 << 20))
-        .build();
+        .entryCacheBytes(own.oneIn(3) ? 0 : own.logUniform(1 << 8, 1 << 20));
   }
 }

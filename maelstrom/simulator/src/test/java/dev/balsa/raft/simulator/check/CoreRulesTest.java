@@ -96,6 +96,27 @@ class CoreRulesTest extends PlayedCore {
   }
 
   @Test
+  void aLeaderWhoseDiskHasStalled() {
+    Heartbeat heartbeat = new Heartbeat(TO_TWO, 1, EntryId.ZERO, 0, true);
+    lead();
+    trace(new TraceEvent.HandedOut(1, true, 0, HardState.EMPTY));
+    tick(3 * ELECTION_TICKS);
+    say(heartbeat);
+    trace(new TraceEvent.TransferAsked(2, null));
+    tick(ELECTION_TICKS);
+    say(heartbeat);
+    tick(1);
+    breaks(Property.CANDIDACY, () -> say(heartbeat));
+  }
+
+  @Test
+  void aLeaderOfATermThatIsNotOnItsDisk() {
+    lead();
+    stand(2, 2);
+    breaks(Property.DURABILITY, () -> become(RoleType.LEADER, 2));
+  }
+
+  @Test
   void anEmptyEntryThatOpensNoTerm() {
     appendNoOp(1);
     appendNoOp(2);

@@ -14,6 +14,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.PeerViolation;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.NodeOptions;
@@ -47,6 +48,7 @@ abstract class PlayedCore {
   @BeforeEach
   void start() {
     checkers.configurations().begin(THREE);
+    member.onStarted(new MemberLog(SnapshotMetadata.bootstrap(THREE)));
     trace(
         new TraceEvent.Started(
             TO_TWO.from(),
@@ -83,6 +85,8 @@ abstract class PlayedCore {
 
   void lead() {
     stand(1, 1);
+    member.onWriting(new Persist(null, List.of(), new HardState(1, 1, 0), null, true));
+    member.onWritten();
     become(RoleType.LEADER, 1);
   }
 
