@@ -30,7 +30,7 @@ final class Progress {
     }
     showAt = System.nanoTime() + everyNanos;
     isShown = true;
-    err.printf(isTerminal ? "\r%-79s" : "%s%n", line());
+    err.printf(isTerminal ? "\r%-99s" : "%s%n", line());
     err.flush();
   }
 
@@ -38,9 +38,10 @@ final class Progress {
     double seedsPerSecond = campaign.report().seeds() * 1e9 / Math.max(1, campaign.cpuNanos());
     return String.format(
         Locale.ROOT,
-        "simulate: seed %d, %.1f seeds/s, %.1f virtual hours, %.0f CPU minutes to go",
+        "simulate: seed %d, %.1f seeds/s, %.0f virtual s/s, %.1f virtual hours, %.0f CPU min to go",
         campaign.next() - 1,
         seedsPerSecond,
+        (double) campaign.report().virtualNanos() / Math.max(1, campaign.cpuNanos()),
         campaign.report().virtualNanos() / 3.6e12,
         Math.ceil((end - campaign.next()) / seedsPerSecond / 60));
   }

@@ -42,6 +42,7 @@ import picocli.CommandLine.Spec;
 public final class Simulate implements Callable<Integer> {
   private static final int BROKEN = 1;
   private static final int USAGE = 2;
+  private static final int MAX_JOBS = 1_024;
 
   /** What is simulated if nothing else is named, in a program's source. */
   private static final String LEDGER =
@@ -72,6 +73,12 @@ public final class Simulate implements Callable<Integer> {
 
   @Option(names = "--first-seed", defaultValue = "1", description = "The first of many seeds (1).")
   private long firstSeed;
+
+  @Option(
+      names = "--jobs",
+      defaultValue = "1",
+      description = "How many of --seeds run at once, a thread each (1). The results are the same.")
+  private int jobs;
 
   @Option(
       names = "--profile",
@@ -198,6 +205,9 @@ public final class Simulate implements Callable<Integer> {
     if (which.seeds != null && which.seeds < 1) {
       throw misuse("--seeds is at least 1");
     }
+    if (jobs < 1 || jobs > MAX_JOBS) {
+      throw misuse("--jobs is from 1 to " + MAX_JOBS);
+    }
     if (trace && which.seed == null) {
       throw misuse("--trace goes with --seed");
     }
@@ -285,29 +295,10 @@ public final class Simulate implements Callable<Integer> {
     String lasting = duration == null ? "" : " " + duration;
     String name = profileName + lasting + (subject == null ? "" : " " + className);
     Campaign campaign = new Campaign(resume, name, firstSeed);
-    Progress progress = new Progress(err(), campaign, firstSeed + which.seeds);
-    long saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
-    while (campaign.next() < firstSeed + which.seeds) {
-      long begin = cpuNanos();
-      Profile profile = profile(campaign.next());
-      SeedResult result = simulation(profile, profile.faults()).run(campaign.next());
-      if (result.violation() != null) {
-        campaign.save();
-        progress.end();
-        return tellViolation(result);
-      }
-      campaign.add(result, cpuNanos() - begin);
-      if (hashes) {
-        out().println(result.seed() + " " + result.traceHash());
-      }
-      progress.show();
-      if (System.nanoTime() - saveAt >= 0) {
-        campaign.save();
-        saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
-      }
+    SeedResult failed = carryOn(campaign);
+    if (failed != null) {
+      return tellViolation(failed);
     }
-    campaign.save();
-    progress.end();
     Counts counts = new Counts(campaign);
     out().println(json ? counts.json() : counts.line());
     if (marks) {
@@ -316,6 +307,42 @@ public final class Simulate implements Callable<Integer> {
       }
     }
     return 0;
+  }
+
+  /** Runs the seeds that are left; returns the first that breaks a promise, null if none does. */
+  private SeedResult carryOn(Campaign campaign) throws IOException {
+    long end = firstSeed + which.seeds;
+    Progress progress = new Progress(err(), campaign, end);
+    long saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
+    long counted = cpuNanos();
+    try (Jobs seeds = new Jobs(jobs, campaign.next(), end, this::run)) {
+      while (seeds.hasNext()) {
+        SeedResult result = seeds.next();
+        if (result.violation() != null) {
+          return result;
+        }
+        long spent = cpuNanos() - counted;
+        counted += spent;
+        campaign.add(result, spent);
+        if (hashes) {
+          out().println(result.seed() + " " + result.traceHash());
+        }
+        progress.show();
+        if (System.nanoTime() - saveAt >= 0) {
+          campaign.save();
+          saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
+        }
+      }
+      return null;
+    } finally {
+      progress.end();
+      campaign.save();
+    }
+  }
+
+  private SeedResult run(long seed) {
+    Profile profile = profile(seed);
+    return simulation(profile, profile.faults()).run(seed);
   }
 
   /** That of the whole process: what Java compiles and tidies up for the runs is spent as well. */

@@ -78,6 +78,14 @@ class SimulateTest {
   }
 
   @Test
+  void seedsSideBySideComeToTheSame() {
+    assertThat(simulate("--seeds", "20", "--duration", "3", "--hashes")).isZero();
+    String alone = withoutTimes(out.toString());
+    assertThat(simulate("--seeds", "20", "--duration", "3", "--hashes", "--jobs", "3")).isZero();
+    assertThat(withoutTimes(out.toString())).isEqualTo(alone).hasLineCount(21);
+  }
+
+  @Test
   void countsAreJsonAsWell() {
     assertThat(simulate("--seeds", "1", "--duration", "1", "--profile", "calm", "--json")).isZero();
     assertThat(lastLine()).startsWith("{\"seeds\":1,\"violations\":0,").endsWith("\"faults\":{}}");
@@ -146,6 +154,8 @@ class SimulateTest {
     assertThat(simulate("--seed", "1", "--seeds", "2")).isEqualTo(2);
     assertThat(simulate("--seeds", "0")).isEqualTo(2);
     assertThat(err.toString()).contains("--seeds is at least 1").contains("simulate --help");
+    assertThat(simulate("--seeds", "1", "--jobs", "0")).isEqualTo(2);
+    assertThat(err.toString()).contains("--jobs is from 1 to");
     assertThat(simulate("--seed", "1", "--profile", "nothing")).isEqualTo(2);
     assertThat(err.toString()).contains("there is no profile nothing").contains("swarm");
     assertThat(simulate("--seed", "1", "--state-machine", "no.Such")).isEqualTo(2);

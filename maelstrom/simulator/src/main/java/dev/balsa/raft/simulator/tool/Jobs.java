@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import dev.balsa.raft.simulator.SeedResult;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.LongFunction;
+
+/**
+ * Runs seeds side by side, each in one thread, and hands out their results in order: what is
+ * printed, and which failure is the first, does not depend on how many threads there are.
+ */
+final class Jobs implements AutoCloseable {
+  /** How many seeds wait for each thread, so that one long seed leaves none of them idle. */
+  private static final int AHEAD = 4;
+
+  private final ArrayDeque<CompletableFuture<SeedResult>> begun = new ArrayDeque<>();
+  private final LongFunction<SeedResult> run;
+  private final ExecutorService threads;
+  private final long end;
+  private long next;
+
+  /** Begins with the seeds from {@code first} up to, and without, {@code end}. */
+  Jobs(int count, long first, long end, LongFunction<SeedResult> run) {
+    this.run = run;
+    this.threads = Executors.newFixedThreadPool(count, Jobs::daemon);
+    this.next = first;
+    this.end = end;
+    while (begun.size() < AHEAD * count && next < end) {
+      begin(next++);
+    }
+  }
+
+  /** A seed cannot be interrupted, and nobody is to wait for one that is not wanted any more. */
+  private static Thread daemon(Runnable work) {
+    Thread thread = new Thread(work, "simulate");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  private void begin(long seed) {
+    begun.add(CompletableFuture.supplyAsync(() -> run.apply(seed), threads));
+  }
+
+  boolean hasNext() {
+    return !begun.isEmpty();
+  }
+
+  /**
+   * Waits for the result of the next seed.
+   *
+   * @throws CompletionException with what its run has thrown
+   */
+  SeedResult next() {
+    SeedResult result = begun.remove().join();
+    if (next < end) {
+      begin(next++);
+    }
+    return result;
+  }
+
+  /** Drops the seeds that have not begun. */
+  @Override
+  public void close() {
+    begun.forEach(seed -> seed.cancel(false));
+    threads.shutdown();
+  }
+}
