@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.planted;
 
 import dev.balsa.raft.planted.PlantedChange;
 import dev.balsa.raft.planted.PlantedRun;
+import dev.balsa.raft.planted.ScenarioTags;
 import dev.balsa.raft.simulator.Profile;
 import java.io.File;
 import java.io.IOException;
@@ -84,8 +85,7 @@ final class Hunt {
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         // A turn for each profile is over before the better compiler would pay.
         "-XX:TieredStopAtLevel=" + (seeds < SEEDS ? 1 : 4),
-        "-XX:+UseSerialGC",
-        "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
+        "@" + ScenarioTags.root().resolve("maelstrom/simulator/jvm.options"),
         "-cp",
         directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path"),
         "dev.balsa.raft.simulator.tool.Simulate",
