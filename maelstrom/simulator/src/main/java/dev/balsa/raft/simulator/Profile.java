@@ -27,6 +27,9 @@ public record Profile(String name, String story, int members, Duration duration,
           SWARM,
           new Profile("swarm-3", "the same with three members", 3, MINUTE, Faults.swarm()),
           new Profile(
+              "swarm-2", "with two, of which none can be spared", 2, MINUTE, Faults.swarm()),
+          new Profile("swarm-1", "with one, until others join it", 1, MINUTE, Faults.swarm()),
+          new Profile(
               "swarm-fixed",
               "the same with five, and nobody comes or goes",
               5,

@@ -14,6 +14,16 @@ class SwarmTest {
   private static final long FIRST_SEED = Long.getLong("first-seed", 1);
 
   @Test
+  void oneMemberKeepsItsPromisesWhateverFails() {
+    run(1, SEEDS / 10);
+  }
+
+  @Test
+  void twoMembersKeepTheirPromisesWhateverFails() {
+    run(2, SEEDS / 10);
+  }
+
+  @Test
   void threeMembersKeepTheirPromisesWhateverFails() {
     run(3, SEEDS * 3 / 4);
   }
@@ -21,6 +31,23 @@ class SwarmTest {
   @Test
   void fiveMembersKeepTheirPromisesWhateverFails() {
     run(5, SEEDS / 4);
+  }
+
+  /** It has handed its cluster over to another, and with an empty disk would begin a second. */
+  @Test
+  void whoHasBegunAClusterAloneIsNotGivenAnEmptyDisk() {
+    Faults faults =
+        Faults.exactly(
+            "leader-crash 12265413424 1000000 b8a8277e91c61814",
+            "unheard-promotion 12619456222 2858179119 ee09991aa371e3f5",
+            "leader-crash 12880810287 1000000 2cbf0d47d7433ab8",
+            "leader-crash 15254808706 1000000 33c45f8db5bdcfae",
+            "demotion 19092426275 1000000 afa54137127f92d4",
+            "empty-disk 19537048459 1000000 e26eff849503ea75");
+    SeedResult result =
+        Simulation.of(new LedgerService(Ledger::new)).members(1).faults(faults).run(476);
+    assertThat(result.violation()).isNull();
+    assertThat(result.faults()).containsKey("demotion").doesNotContainKey("empty-disk");
   }
 
   private static void run(int members, int seeds) {

@@ -118,10 +118,11 @@ public final class Replication implements Checker {
     }
     boolean waits = follower.acknowledged < follower.sentUpTo && !answer.storageFull();
     follower.waitsSince = waits ? Math.min(follower.waitsSince, now) : NEVER;
-    // By the one before this, to which the leader has had its chance to respond.
-    long waited = follower.heardAt - follower.waitsSince;
+    // By the one before this, if that came in an earlier turn: a leader sends when a turn ends.
+    boolean isNeglected =
+        follower.heardAt < now && follower.heardAt - follower.waitsSince > silentTicks;
     follower.heardAt = now;
-    return waited > silentTicks;
+    return isNeglected;
   }
 
   @Override

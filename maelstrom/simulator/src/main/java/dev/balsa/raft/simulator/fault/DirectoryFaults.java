@@ -19,7 +19,10 @@ public final class DirectoryFaults {
   /** A disk was replaced by an empty one, and the member is started as it was the first time. */
   public static Runnable emptyDisk(World<?> world, Chance chance) {
     SimulatedMember<?> member = world.anyMember(chance);
-    if (!mayReplace(world, member) || !isKnownByDirectory(world, member)) {
+    // Who has begun the cluster alone would begin it anew: it asks nobody, so nobody can refuse it.
+    boolean isLoneFounder =
+        Quorums.isQuorum(world.bootstrap().membership(), id -> id == member.id());
+    if (isLoneFounder || !mayReplace(world, member) || !isKnownByDirectory(world, member)) {
       return null;
     }
     member.replaceDisk(new SimulatedFileSystem());

@@ -29,7 +29,7 @@ record RegressionTest(
     String name = "Seed" + Long.toUnsignedString(seed) + "Test";
     String schedule =
         strikes.stream()
-            .map(strike -> "                \"" + strike + "\"")
+            .map(strike -> "            \"" + strike + "\"")
             .collect(Collectors.joining(",\n"));
     return String.join(
         "\n",

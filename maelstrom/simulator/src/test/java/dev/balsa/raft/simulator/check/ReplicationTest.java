@@ -57,7 +57,7 @@ class ReplicationTest extends PlayedCore {
     hear(new AppendEntriesResponse(FROM_TWO, 1, false, 1, EntryId.ZERO));
     hearAfter(0);
     hearAfter(3 * ELECTION_TICKS);
-    hearAfter(0);
+    hearAfter(1);
     assertThat(checkers.verdict().violation()).isNull();
   }
 
@@ -71,6 +71,7 @@ class ReplicationTest extends PlayedCore {
     hearAfter(0);
     hearAfter(2 * ELECTION_TICKS);
     hearAfter(1);
-    breaks(Property.PROGRESS, () -> hearAfter(0));
+    hearAfter(0);
+    breaks(Property.PROGRESS, () -> hearAfter(1));
   }
 }
