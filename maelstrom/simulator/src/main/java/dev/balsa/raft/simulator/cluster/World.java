@@ -150,7 +150,8 @@ public final class World<R> {
         addresses.put(member.id(), addressOf(member.id()));
       }
     }
-    return Members.of(addresses);
+    // Beyond recovery nobody may be left.
+    return addresses.isEmpty() ? bootstrap : Members.of(addresses);
   }
 
   /** Starts members and clients; who crashes from now on is told to {@code newOnCrash}. */
