@@ -249,8 +249,7 @@ public final class NetworkFaults {
       for (int i = 0; i < order.size(); i++) {
         long id = order.get(i).id();
         // After the last that is to be clogged, however soon this ends.
-        long after = world.isOpen() ? count * step + i * step : 0;
-        world.scheduler().after(after, () -> world.network().clog(id, false));
+        world.scheduler().after((count + i) * step, () -> world.network().clog(id, false));
       }
     };
   }

@@ -5,7 +5,6 @@ import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.Fault;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -98,6 +97,7 @@ public final class Nemesis {
         member.heal();
       }
     }
-    world.network().become(SimulatedNetwork.Conditions.HEALTHY);
+    // Wires that are freed one by one would stay clogged for seconds after their fault has ended.
+    world.network().heal();
   }
 }

@@ -199,6 +199,13 @@ public final class SimulatedNetwork {
     this.conditions = conditions;
   }
 
+  /** Nothing befalls frames any more, and those that are held up arrive. Cuts stay. */
+  public void heal() {
+    conditions = Conditions.HEALTHY;
+    Arrays.fill(clogged, false);
+    release();
+  }
+
   public Conditions conditions() {
     return conditions;
   }
@@ -235,10 +242,14 @@ public final class SimulatedNetwork {
   public void clog(long id, boolean isClogged) {
     clogged[(int) id] = isClogged;
     if (!isClogged) {
-      List<Runnable> waiting = List.copyOf(heldUp);
-      heldUp.clear();
-      waiting.forEach(Runnable::run);
+      release();
     }
+  }
+
+  private void release() {
+    List<Runnable> waiting = List.copyOf(heldUp);
+    heldUp.clear();
+    waiting.forEach(Runnable::run);
   }
 
   /** Lets frames that were sent once arrive again within a second, chosen among the last ones. */

@@ -109,4 +109,14 @@ class SimulatedNetworkTest {
     deliver();
     assertThat(arrived).hasSizeBetween(50, 200);
   }
+
+  @Test
+  void whatAClogHoldsUpArrivesWithTheHealing() {
+    network.clog(2, true);
+    send(Conditions.HEALTHY);
+    deliver();
+    assertThat(arrived).isEmpty();
+    network.heal();
+    assertThat(arrived).hasSize(FRAMES).isSorted();
+  }
 }
