@@ -94,7 +94,7 @@ public final class Replication implements Checker {
       onAnswer(all[(int) answer.from()], answer);
     } else if (message instanceof HeartbeatResponse answer
         && answer.term() == before.term()
-        && isNeglected(all[(int) answer.from()], answer, before.ticks())) {
+        && isNeglected(all[(int) answer.from()], answer, before)) {
       verdict.violated(
           Property.PROGRESS,
           member + " sends nothing more to " + answer.from() + ", which lives and is behind");
@@ -112,11 +112,15 @@ public final class Replication implements Checker {
     }
   }
 
-  private boolean isNeglected(Follower follower, HeartbeatResponse answer, long now) {
+  private boolean isNeglected(Follower follower, HeartbeatResponse answer, NodeView leader) {
     if (follower == null) {
       return false;
     }
-    boolean waits = follower.acknowledged < follower.sentUpTo && !answer.storageFull();
+    long now = leader.ticks();
+    // Whoever has no vote is sent only what is committed, though it may be asked about more.
+    boolean votes = leader.membership().isVoter(answer.from());
+    long owed = votes ? follower.sentUpTo : Math.min(follower.sentUpTo, leader.commit());
+    boolean waits = follower.acknowledged < owed && !answer.storageFull();
     follower.waitsSince = waits ? Math.min(follower.waitsSince, now) : NEVER;
     // By the one before this, if that came in an earlier turn: a leader sends when a turn ends.
     boolean isNeglected =
@@ -140,7 +144,6 @@ public final class Replication implements Checker {
       follower.sentUpTo = follower.sentAfter + append.entries().size();
       follower.hint = NEVER;
     } else {
-      // Whoever has no vote is sent only what is committed: the snapshot may be all of that.
       follower.sentUpTo = ((InstallSnapshot) message).snapshot().index();
     }
   }

@@ -10,7 +10,10 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -59,6 +62,24 @@ class ReplicationTest extends PlayedCore {
     hearAfter(3 * ELECTION_TICKS);
     hearAfter(1);
     assertThat(checkers.verdict().violation()).isNull();
+  }
+
+  @Test
+  void whoHasNoVoteIsOwedOnlyWhatIsCommitted() {
+    lead();
+    IdSet none = IdSet.EMPTY;
+    view.on(
+        new TraceEvent.Configured(
+            new Membership(
+                EntryId.ZERO, THREE.members(), IdSet.of(1, 3), none, IdSet.of(2), none, false, 0)));
+    sendAfter(1);
+    hearAfter(0);
+    hearAfter(3 * ELECTION_TICKS);
+    hearAfter(1);
+    view.on(new TraceEvent.Committed(1));
+    hearAfter(1);
+    hearAfter(3 * ELECTION_TICKS);
+    breaks(Property.PROGRESS, () -> hearAfter(1));
   }
 
   @Test
