@@ -295,11 +295,6 @@
             <useModulePath>false</useModulePath>
             <argLine>@{coverage.agent} ${test.jvm.args} -XX:+UseSerialGC ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
-            <systemPropertyVariables>
-              <test.forks>${test.forks}</test.forks>
-              <!-- Without the zero Maven would take it for a property of its own, which is not set. -->
-              <test.fork>0${surefire.forkNumber}</test.fork>
-            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <configurationParameters>

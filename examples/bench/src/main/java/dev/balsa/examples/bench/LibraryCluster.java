@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench;
 
+import dev.balsa.examples.kv.trial.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -26,7 +27,7 @@ final class LibraryCluster implements AutoCloseable {
   LibraryCluster(Path directory) throws IOException {
     List<String> all = new ArrayList<>();
     for (int id = 1; id <= MEMBERS; id++) {
-      all.add(id + "=127.0.0.1:" + LocalCluster.freePort());
+      all.add(id + "=127.0.0.1:" + Ports.reserve());
     }
     for (int id = 1; id <= MEMBERS; id++) {
       List<String> command = new ArrayList<>();

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench;
 
+import dev.balsa.examples.kv.trial.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +11,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /** Three members of a program that has etcd's flags, on this machine. */
@@ -20,11 +18,6 @@ final class LocalCluster implements AutoCloseable {
   private static final int MEMBERS = 3;
   private static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration PATIENCE = Duration.ofMinutes(3);
-
-  /** Below the range from which the kernel takes ports for whoever connects. */
-  private static final int LOWEST_PORT = 12_000;
-
-  private static final int HIGHEST_PORT = 32_000;
 
   private final String name;
   private final List<LocalMember> members = new ArrayList<>();
@@ -41,14 +34,14 @@ final class LocalCluster implements AutoCloseable {
     Files.createDirectories(directory);
     List<Integer> peers = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
-      peers.add(freePort());
+      peers.add(Ports.reserve());
     }
     List<String> all = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       all.add("m" + i + "=" + url(peers.get(i)));
     }
     for (int i = 0; i < MEMBERS; i++) {
-      int clients = freePort();
+      int clients = Ports.reserve();
       List<String> command = new ArrayList<>(List.of(program.toString()));
       command.addAll(
           List.of(
@@ -62,18 +55,6 @@ final class LocalCluster implements AutoCloseable {
       command.addAll(flags);
       Path log = directory.resolve("m" + i + ".log");
       members.add(new LocalMember(command, log, "127.0.0.1:" + clients));
-    }
-  }
-
-  /** One that stays free while its member is down. */
-  static int freePort() {
-    while (true) {
-      int port = ThreadLocalRandom.current().nextInt(LOWEST_PORT, HIGHEST_PORT);
-      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return socket.getLocalPort();
-      } catch (IOException e) {
-        // Somebody has it.
-      }
     }
   }
 

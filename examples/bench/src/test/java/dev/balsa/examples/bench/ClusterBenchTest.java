@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.RangeRequest;
+import dev.balsa.examples.kv.trial.Ports;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -43,8 +42,8 @@ class ClusterBenchTest {
 
   @BeforeEach
   void startMember() throws IOException, InterruptedException {
-    int clientPort = freePort();
-    int peerPort = freePort();
+    int clientPort = Ports.reserve();
+    int peerPort = Ports.reserve();
     endpoint = "127.0.0.1:" + clientPort;
     member =
         new ProcessBuilder(
@@ -73,12 +72,6 @@ class ClusterBenchTest {
   @AfterEach
   void endMember() throws InterruptedException {
     member.destroyForcibly().waitFor();
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private int run(String... options) {

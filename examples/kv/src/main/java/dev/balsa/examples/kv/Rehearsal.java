@@ -12,11 +12,10 @@ import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.StartException;
+import dev.balsa.examples.kv.trial.Ports;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -49,10 +48,8 @@ final class Rehearsal {
     }
   }
 
-  private static String freeUrl() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "http://127.0.0.1:" + socket.getLocalPort();
-    }
+  private static String freeUrl() {
+    return "http://127.0.0.1:" + Ports.reserve();
   }
 
   private static KvMember start(Path directory, String name, String peerUrl, String cluster)

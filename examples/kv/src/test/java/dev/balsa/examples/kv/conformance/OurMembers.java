@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.conformance;
 
-import dev.balsa.examples.kv.e2e.Ports;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.StartException;
+import dev.balsa.examples.kv.trial.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -24,8 +24,8 @@ public final class OurMembers implements Subject {
 
   /** Where a member is, or will be. */
   private static final class Place {
-    private final int clientPort = Ports.free();
-    private final int peerPort = Ports.free();
+    private final int clientPort = Ports.reserve();
+    private final int peerPort = Ports.reserve();
 
     /** Null while it does not run. */
     private KvMember member;

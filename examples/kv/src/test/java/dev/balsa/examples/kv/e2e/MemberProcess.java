@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.examples.kv.trial.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -30,8 +31,8 @@ public final class MemberProcess {
     this.number = number;
     this.home = home;
     this.program = program;
-    this.clientPort = Ports.free();
-    this.peerPort = Ports.free();
+    this.clientPort = Ports.reserve();
+    this.peerPort = Ports.reserve();
   }
 
   int number() {

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.examples.kv.trial.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -58,7 +59,8 @@ class ScriptsTest {
     Path link = temporary.resolve("a-cluster");
     Files.createSymbolicLink(link, BIN.resolve("balsa-cluster"));
     command = link.toString();
-    port = Ports.freePairs(3);
+    // The ports of three members, which are ten apart.
+    port = Ports.reserve(30);
   }
 
   @AfterEach

@@ -4,7 +4,6 @@ package dev.balsa.examples.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.examples.kv.e2e.Ports;
 import dev.balsa.examples.kv.proto.AlarmRequest;
 import dev.balsa.examples.kv.proto.AlarmType;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
@@ -12,6 +11,7 @@ import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.MemberListRequest;
 import dev.balsa.examples.kv.proto.PutRequest;
+import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.wal.Wal;
 import io.grpc.ManagedChannel;
@@ -123,7 +123,7 @@ class KvMemberTest {
   /** Earlier versions took the wildcard for its address, and made its id of that. */
   @Test
   void aDirectoryWhoseMemberWasFoundEverywhereStillOpens() throws Exception {
-    String url = "http://0.0.0.0:" + Ports.free();
+    String url = "http://0.0.0.0:" + Ports.reserve();
     InitialCluster earlier =
         new InitialCluster(
             "default", new TreeMap<>(Map.of("default", List.of(url))), "etcd-cluster");
@@ -143,12 +143,12 @@ class KvMemberTest {
   /** Five seconds and two elections, and not as long again. */
   @Test
   void withoutAMajorityAWriteEndsInTime() throws Exception {
-    String url = "http://127.0.0.1:" + Ports.free();
+    String url = "http://127.0.0.1:" + Ports.reserve();
     start(
         "--name=a",
         "--listen-peer-urls=" + url,
         "--initial-advertise-peer-urls=" + url,
-        "--initial-cluster=a=" + url + ",b=http://127.0.0.1:" + Ports.free());
+        "--initial-cluster=a=" + url + ",b=http://127.0.0.1:" + Ports.reserve());
     KVGrpc.KVBlockingStub patient = kv().withDeadlineAfter(9, TimeUnit.SECONDS);
     assertThatThrownBy(() -> patient.put(ServiceFixture.putRequest("a", "1").build()))
         .hasMessage("UNAVAILABLE: etcdserver: request timed out");
@@ -227,7 +227,7 @@ class KvMemberTest {
             .buildSelfSigned();
     Path certificate = Files.writeString(directory.resolve("crt"), bundle.getCertificatePEM());
     Path key = Files.writeString(directory.resolve("key"), bundle.getPrivateKeyPEM());
-    String url = "https://127.0.0.1:" + Ports.free();
+    String url = "https://127.0.0.1:" + Ports.reserve();
     start("--listen-metrics-urls=" + url, "--cert-file=" + certificate, "--key-file=" + key);
     kv().put(ServiceFixture.putRequest("a", "1").build());
     assertThat(get("/health")).startsWith("HTTP/1.1 200 OK");
@@ -265,7 +265,7 @@ class KvMemberTest {
 
   @Test
   void monitoringMayHaveAnAddressOfItsOwn() throws Exception {
-    int port = Ports.free();
+    int port = Ports.reserve();
     start("--listen-metrics-urls=http://127.0.0.1:" + port);
     assertThat(send(port, "GET /metrics HTTP/1.1\r\nHost: m\r\nConnection: close\r\n\r\n"))
         .startsWith("HTTP/1.1 200")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.kv;
 
+import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.harness.Json;
 import dev.balsa.raft.harness.network.Latency;
 import dev.balsa.raft.harness.network.Network;
@@ -11,15 +12,12 @@ import dev.balsa.raft.harness.process.NodeProcess;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -28,11 +26,6 @@ import java.util.stream.Collectors;
 public final class KvCluster extends Cluster {
   private static final int START_ATTEMPTS = 60;
 
-  /** Below the range from which the kernel takes ports for whoever connects. */
-  private static final int LOWEST_PORT = 12_000;
-
-  private static final int HIGHEST_PORT = 32_000;
-
   /**
    * Where a member is found.
    *
@@ -40,12 +33,12 @@ public final class KvCluster extends Cluster {
    * @param peers the port for members, which only the network knows
    * @param known the port by which members know it
    */
-  private record Ports(int clients, int peers, int known) {}
+  private record Address(int clients, int peers, int known) {}
 
   private final List<String> command;
   private final Path directory;
   private final TcpNetwork network;
-  private final Map<String, Ports> ports = new TreeMap<>();
+  private final Map<String, Address> ports = new TreeMap<>();
   private final Map<String, ManagedChannel> channels = new TreeMap<>();
   private final Watches watches = new Watches();
 
@@ -80,8 +73,8 @@ public final class KvCluster extends Cluster {
   @Override
   public void start() throws IOException, InterruptedException {
     for (String name : names()) {
-      int peers = freePort();
-      Ports own = new Ports(freePort(), peers, network.represent(name, peers));
+      int peers = Ports.reserve();
+      Address own = new Address(Ports.reserve(), peers, network.represent(name, peers));
       ports.put(name, own);
       channels.put(
           name, NettyChannelBuilder.forAddress("127.0.0.1", own.clients).usePlaintext().build());
@@ -89,18 +82,6 @@ public final class KvCluster extends Cluster {
     super.start();
     for (String name : names()) {
       awaitServing(name);
-    }
-  }
-
-  /** One that stays free while its member is down. */
-  private static int freePort() {
-    while (true) {
-      int port = ThreadLocalRandom.current().nextInt(LOWEST_PORT, HIGHEST_PORT);
-      try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return socket.getLocalPort();
-      } catch (IOException e) {
-        // Somebody has it.
-      }
     }
   }
 
@@ -136,7 +117,7 @@ public final class KvCluster extends Cluster {
   }
 
   private List<String> flags(String name, Path data) {
-    Ports own = ports.get(name);
+    Address own = ports.get(name);
     String all =
         ports.entrySet().stream()
             .map(member -> member.getKey() + "=" + url(member.getValue().known))
