@@ -72,7 +72,11 @@ final class GroupStart {
 
       @Override
       public Members contacts(long group) throws IOException {
-        return contacts.find();
+        Members found = contacts.find();
+        if (found == null || found.addresses().isEmpty()) {
+          throw unknown("there is nobody whom this member could ask for group ", group);
+        }
+        return found;
       }
     };
   }

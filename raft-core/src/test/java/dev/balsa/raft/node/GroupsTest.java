@@ -92,6 +92,17 @@ class GroupsTest {
   }
 
   @Test
+  void aNewMemberNeedsSomebodyToJoin() {
+    for (Members nobody : new Members[] {Members.none(), null}) {
+      RaftHost host = host(TestCluster.disk(1, 7));
+      assertThatThrownBy(() -> host.join(1, new Tally(), nobody))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("nobody whom this member could ask for group 1")
+          .hasMessageContaining("join(...)");
+    }
+  }
+
+  @Test
   void aMemberOutsideItsOwnClusterIsRefused() {
     RaftHost host = host(TestCluster.disk(9, 7));
     assertThatThrownBy(() -> host.group(1, new Tally(), Members.of("1=a", "2=b")))
