@@ -142,7 +142,7 @@ final class Admission {
           yield false;
         }
         if (!request.preVote()) {
-          raft.elections().becomeFollower(message.term(), 0);
+          votes.enterTermOf(request);
         }
         yield true;
       }

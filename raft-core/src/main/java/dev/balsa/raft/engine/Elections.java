@@ -29,7 +29,10 @@ public final class Elections {
   private long leader;
   private Role role;
 
-  /** The tick at which the leader was heard, a vote was given, or a campaign begun. */
+  /**
+   * The tick at which the leader was heard, a vote was given, or a campaign begun; one to come,
+   * while this member gives way.
+   */
   private long quietSince;
 
   private int electionTimeout;
@@ -234,13 +237,15 @@ public final class Elections {
   }
 
   /**
-   * A candidate hears another one of its term, whose log is further: lets that one try the next
-   * term first. To a member that has joined since, this one never speaks of its own terms; if it
-   * went on as before it could stay a term ahead, and refuse its vote, for as long as chance would
-   * have it.
+   * The vote of this term is spent, nobody leads, and a candidate asks whose log is further: lets
+   * that one try the next term first. To a member that has joined since, those who were left behind
+   * never speak of their own terms; if they went on as before they could stay a term ahead, and
+   * spend their votes on each other, for as long as chance would have it.
    */
   void giveWay() {
     drawElectionTimeout();
+    // Behind the longest timeout that the other may have drawn.
+    quietSince += config.electionTicks();
   }
 
   // ---------------------------------------------------------------- who leads
@@ -260,6 +265,24 @@ public final class Elections {
 
   /** Follows {@code newLeader}, 0 if not known, in {@code newTerm}. */
   void becomeFollower(long newTerm, long newLeader) {
+    follow(newTerm, newLeader);
+    drawElectionTimeout();
+  }
+
+  /**
+   * Follows nobody in the term of a candidate whose log is behind. The timer runs on, as figure 2
+   * has it: if each such term set it back, those who cannot win would keep those who can from
+   * trying. Only a leader has none that runs.
+   */
+  void enterTermInPassing(long newTerm) {
+    if (role instanceof Leader) {
+      becomeFollower(newTerm, 0);
+    } else {
+      follow(newTerm, 0);
+    }
+  }
+
+  private void follow(long newTerm, long newLeader) {
     if (newTerm > term) {
       term = newTerm;
       // A vote belongs to its term.
@@ -272,7 +295,6 @@ public final class Elections {
     if (former instanceof Leader leading) {
       leading.onDeposed();
     }
-    drawElectionTimeout();
   }
 
   /** Whether {@code id} leads this term, as far as known; follows it if nobody was known to. */

@@ -4,7 +4,6 @@ package dev.balsa.raft.engine;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.RoleType;
 
 /**
  * Whether to give a vote: by term, by vote, and by log, whatever the configuration says of the
@@ -27,12 +26,25 @@ final class VoteRules {
         && request.from() != raft.leader();
   }
 
+  /** Takes on the newer term of a candidate, before its request is answered. */
+  void enterTermOf(RequestVote request) {
+    if (isUpToDate(request)) {
+      raft.elections().becomeFollower(request.term(), 0);
+    } else {
+      raft.elections().enterTermInPassing(request.term());
+    }
+  }
+
+  private boolean isUpToDate(RequestVote request) {
+    return request.lastLog().isAtLeast(raft.log().lastId());
+  }
+
   /** Answers a request of the current term or, for a pre-vote, of any later one. */
   void onRequestVote(RequestVote request) {
     if (!request.preVote()) {
       raft.changes().maybeCommitKnown(request.commit());
     }
-    boolean upToDate = request.lastLog().isAtLeast(raft.log().lastId());
+    boolean upToDate = isUpToDate(request);
     boolean granted = upToDate && mayVoteFor(request);
     if (request.preVote()) {
       // A pre-vote changes nothing here: neither the vote nor the timer, which would let a member
@@ -42,8 +54,7 @@ final class VoteRules {
     }
     if (granted) {
       raft.elections().voteFor(request.from());
-    } else if (raft.role().type() == RoleType.CANDIDATE
-        && !raft.log().lastId().isAtLeast(request.lastLog())) {
+    } else if (raft.leader() == 0 && !raft.log().lastId().isAtLeast(request.lastLog())) {
       raft.elections().giveWay();
     }
     answer(request, granted, raft.term());

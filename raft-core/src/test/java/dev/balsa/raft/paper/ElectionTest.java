@@ -232,13 +232,50 @@ class ElectionTest {
     assertThat(ticks).isBetween(10, 19);
   }
 
+  /** Or those who cannot win would keep the one who can from trying. */
+  @Test
+  void section52_aRefusedVoteDoesNotPutOffTheNextElectionThoughItsTermIsNew() {
+    TestNode node = TestNode.member(1, 3).config(c -> c.preVote(false)).terms(3, 3).start();
+    int ticks = 0;
+    while (node.role() == RoleType.FOLLOWER) {
+      node.receive(node.peer(2).asksForVote(node.term() + 1, EntryId.ZERO)).tick(1);
+      ticks++;
+      assertThat(ticks).isLessThan(50);
+    }
+    assertThat(ticks).isBetween(10, 19);
+  }
+
+  /** Its timer has stood still while it led. */
+  @Test
+  void section52_aLeaderThatIsDeposedByOneWhoCannotWinWaitsAWholeTimeout() {
+    TestNode node = TestNode.member(1, 3).config(c -> c.preVote(false).checkQuorum(false)).start();
+    node.campaign().receive(node.peer(2).votes(1, true)).tick(40);
+    assertThat(node.role()).isEqualTo(RoleType.LEADER);
+    node.receive(node.peer(3).asksForVote(2, EntryId.ZERO));
+    assertThat(node.tick(9).role()).isEqualTo(RoleType.FOLLOWER);
+    assertThat(node.tick(10).role()).isEqualTo(RoleType.CANDIDATE);
+  }
+
+  /** Two who know nothing of the third would else take turns in being a term ahead of it. */
+  @Test
+  void section52_oneWhoHasVotedForAnotherLetsOneWithALongerLogTryFirst() {
+    for (long seed = 0; seed < 20; seed++) {
+      long of = seed;
+      TestNode node = TestNode.member(1, 3).config(c -> c.preVote(false).seed(of)).start();
+      node.receive(node.peer(2).asksForVote(1, EntryId.ZERO)).tick(9);
+      node.receive(node.peer(3).asksForVote(1, id(0, 1)));
+      assertThat(node.tick(19).term()).isEqualTo(1);
+      assertThat(node.tick(10).term()).isEqualTo(2);
+    }
+  }
+
   @Test
   void section52_aCandidateLetsOneWithALongerLogTryFirst() {
     for (long seed = 0; seed < 20; seed++) {
       long of = seed;
       TestNode node = TestNode.member(1, 3).config(c -> c.preVote(false).seed(of)).start();
       node.campaign().tick(9).receive(node.peer(2).asksForVote(1, id(0, 1)));
-      assertThat(node.tick(9).term()).isEqualTo(1);
+      assertThat(node.tick(19).term()).isEqualTo(1);
       assertThat(node.tick(10).term()).isEqualTo(2);
     }
   }
@@ -256,7 +293,7 @@ class ElectionTest {
 
   /** It would take its leader for alive as long as somebody else campaigns. */
   @Test
-  void section52_aFollowerDoesNotGiveWay() {
+  void section52_oneWhoHasALeaderDoesNotGiveWay() {
     TestNode node = start(3);
     node.receive(node.peer(2).beats(1, EntryId.ZERO));
     int ticks = 0;

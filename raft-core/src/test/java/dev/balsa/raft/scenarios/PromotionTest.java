@@ -9,11 +9,15 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.testkit.CoreCluster;
 import dev.balsa.raft.testkit.TestNode;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** A learner becomes a voter when it has what a voter needs, and not before. */
 class PromotionTest {
   private static final MembershipChange CHANGE = MembershipChange.none();
+
+  /** Three elections, each after the longest timeout. */
+  private static final int MAX_TICKS = 60;
 
   /** What it lacks has to be read from disk first: nobody knows how long that takes. */
   @Test
@@ -48,6 +52,32 @@ class PromotionTest {
     assertThat(cluster.node(1).leads()).as("without the others").isFalse();
     cluster.crash(2).heal().drop(message -> true).hold(message -> false);
     cluster.tickUntilSomebodyLeadsAmong(1, 3, 4);
+  }
+
+  /**
+   * Only the promoted one can win, and needs the votes of three who take it for a learner. These
+   * have no pre-vote, stand in turns, vote for each other, and never tell it of their terms.
+   */
+  @Test
+  void thoseWhoMissedAPromotionDoNotKeepThePromotedOneFromWinningForLong() {
+    for (long seed = 0; seed < 100; seed++) {
+      assertThat(ticksUntilPromotedLeads(seed)).as("seed %d", seed).isLessThan(MAX_TICKS);
+    }
+  }
+
+  private static int ticksUntilPromotedLeads(long seed) {
+    CoreCluster cluster = CoreCluster.of(6, c -> c.preVote(false).seed(seed));
+    cluster.tickUntilSomebodyLeadsAmong(1).tickAll(12).join(7);
+    cluster.change(1, CHANGE.addLearner(Member.of(7, "").bound(1007)));
+    cluster.tickAll(3).partition(List.of(1L, 7L), List.of(2L, 3L, 4L, 5L, 6L));
+    cluster.change(1, CHANGE.promote(7));
+    cluster.settle().crash(1).crash(5).crash(6).heal();
+    int ticks = 0;
+    while (!cluster.node(7).leads() && ticks < MAX_TICKS) {
+      cluster.tickAll(1);
+      ticks++;
+    }
+    return ticks;
   }
 
   /** It would refuse the commands before it. */
