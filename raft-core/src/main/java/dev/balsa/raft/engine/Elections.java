@@ -37,6 +37,9 @@ public final class Elections {
 
   private int electionTimeout;
 
+  /** The last term in which this member has waited for one that did not know of it. */
+  private long waitedIn;
+
   /** A follower that resumes with this hard state; {@code raft} has its log and configuration. */
   Elections(Raft raft, HardState found) {
     this.raft = raft;
@@ -67,6 +70,7 @@ public final class Elections {
     this.role = other.role.copy(raft);
     this.quietSince = other.quietSince;
     this.electionTimeout = other.electionTimeout;
+    this.waitedIn = other.waitedIn;
   }
 
   /** The same for the twin {@code raft}, whose other parts are there already. */
@@ -84,6 +88,7 @@ public final class Elections {
     if (sink.isTimed()) {
       sink.putAge(raft.now(), quietSince, 2L * config.electionTicks());
       sink.put(electionTimeout);
+      sink.put(waitedIn == term);
     }
   }
 
@@ -246,6 +251,17 @@ public final class Elections {
     drawElectionTimeout();
     // Behind the longest timeout that the other may have drawn.
     quietSince += config.electionTicks();
+  }
+
+  /**
+   * The same for one that learns of this term only by the refusal. Once a term: if it is deaf it
+   * never learns, and would ask again and again.
+   */
+  void giveWayOnce() {
+    if (waitedIn != term) {
+      waitedIn = term;
+      giveWay();
+    }
   }
 
   // ---------------------------------------------------------------- who leads

@@ -47,17 +47,32 @@ final class VoteRules {
     boolean upToDate = isUpToDate(request);
     boolean granted = upToDate && mayVoteFor(request);
     if (request.preVote()) {
-      // A pre-vote changes nothing here: neither the vote nor the timer, which would let a member
-      // that cannot win keep others from trying.
+      if (!granted) {
+        maybeLetCatchUp(request);
+      }
+      // To grant a pre-vote changes nothing here: neither the vote nor the timer, which would let a
+      // member that cannot win keep others from trying.
       answer(request, granted, granted ? request.term() : raft.term());
       return;
     }
     if (granted) {
       raft.elections().voteFor(request.from());
-    } else if (raft.leader() == 0 && !raft.log().lastId().isAtLeast(request.lastLog())) {
+    } else if (hasPrecedence(request)) {
       raft.elections().giveWay();
     }
     answer(request, granted, raft.term());
+  }
+
+  /** Whether nobody leads, and this candidate's log is further. */
+  private boolean hasPrecedence(RequestVote request) {
+    return raft.leader() == 0 && !raft.log().lastId().isAtLeast(request.lastLog());
+  }
+
+  /** Without pre-vote a member goes from term to term alone, faster than others learn of it. */
+  private void maybeLetCatchUp(RequestVote refused) {
+    if (!raft.config().preVote() && hasPrecedence(refused)) {
+      raft.elections().giveWayOnce();
+    }
   }
 
   /** Whoever answers, refusing or not, tells what it knows committed. */
@@ -77,6 +92,7 @@ final class VoteRules {
 
   /** Refuses a request of an older term; the answer carries the newer one. */
   void refuseOld(RequestVote request) {
+    maybeLetCatchUp(request);
     answer(request, false, raft.term());
   }
 

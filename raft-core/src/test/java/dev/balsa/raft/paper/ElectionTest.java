@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Paper, section 5.2: leader election. Pre-vote is off where it would only stand in the way. */
 class ElectionTest {
@@ -277,6 +279,24 @@ class ElectionTest {
       node.campaign().tick(9).receive(node.peer(2).asksForVote(1, id(0, 1)));
       assertThat(node.tick(19).term()).isEqualTo(1);
       assertThat(node.tick(10).term()).isEqualTo(2);
+    }
+  }
+
+  /** It would else be a term further each time that the other has learnt of the last one. */
+  @ParameterizedTest
+  @CsvSource({"3, true", "2, true", "2, false"})
+  void section52_oneWithoutPreVoteWaitsOnceATermForOneWithALongerLog(long term, boolean preVote) {
+    for (long seed = 0; seed < 20; seed++) {
+      long of = seed;
+      TestNode node =
+          TestNode.member(1, 3).config(c -> c.preVote(false).seed(of)).hardState(2, 0, 0).start();
+      RequestVote request =
+          preVote
+              ? node.peer(2).asksForPreVote(term, id(1, 1))
+              : node.peer(2).asksForVote(term, id(1, 1));
+      node.campaign().tick(9).receive(request);
+      assertThat(node.tick(19).term()).isEqualTo(3);
+      assertThat(node.receive(request).tick(10).term()).as("if the other is deaf").isEqualTo(4);
     }
   }
 
