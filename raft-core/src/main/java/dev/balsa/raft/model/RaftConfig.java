@@ -12,7 +12,8 @@ import java.util.Objects;
  * @param bootEpoch how often the data directory has been opened, from 1
  * @param seed of the election jitter; each member, group and start draws differently from it
  * @param electionTicks how long a follower waits for a leader, at least twice {@code
- *     heartbeatTicks}; the wait is drawn from [electionTicks, 2 x electionTicks)
+ *     heartbeatTicks}; the wait is drawn from [electionTicks, 2 x electionTicks), and is
+ *     electionTicks longer while a candidate with a longer log is let try first
  * @param heartbeatTicks between a leader's heartbeats, at least 1
  * @param preVote whether a campaign first asks if it could win (dissertation, section 9.6)
  * @param checkQuorum whether a leader that hears from no quorum for an election timeout steps down,

@@ -300,6 +300,20 @@ class ElectionTest {
     }
   }
 
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({
+    "with pre-vote it does not run ahead, true, 2, 1",
+    "the other is granted what it asks, false, 4, 1",
+    "the log of the other is no longer, false, 2, 0"
+  })
+  void section52_nobodyElseWaitsForOneWhoAsksForAPreVote(
+      String why, boolean preVote, long term, long entries) {
+    TestNode node =
+        TestNode.member(1, 3).config(c -> c.preVote(preVote)).hardState(3, 0, 0).start();
+    node.tick(9).receive(node.peer(2).asksForPreVote(term, id(entries, entries)));
+    assertThat(node.tick(10).role()).as(why).isNotEqualTo(RoleType.FOLLOWER);
+  }
+
   @Test
   void section52_aCandidateGivesWayToNobodyWhoseLogIsNotLonger() {
     TestNode node = start(3).campaign();
