@@ -52,6 +52,7 @@
     <jackson.version>2.21.0</jackson.version>
     <spring-security.version>7.2.0</spring-security.version>
     <jmh.version>1.37</jmh.version>
+    <jspecify.version>1.0.1</jspecify.version>
 
     <!-- What the tests need -->
     <junit.version>5.14.4</junit.version>
@@ -229,6 +230,13 @@
   </dependencyManagement>
 
   <dependencies>
+    <dependency>
+      <!-- Nullness annotations. Needed to compile only, so users do not inherit them. -->
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

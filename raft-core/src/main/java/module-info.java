@@ -2,6 +2,7 @@
 @SuppressWarnings("module") // the simulator is not there when the core is compiled
 module dev.balsa.raft {
   requires org.slf4j;
+  requires static org.jspecify;
 
   exports dev.balsa.raft;
   exports dev.balsa.raft.message;

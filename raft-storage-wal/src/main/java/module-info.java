@@ -3,6 +3,7 @@
 module dev.balsa.raft.wal {
   requires transitive dev.balsa.raft;
   requires org.slf4j;
+  requires static org.jspecify;
   requires static info.picocli;
 
   exports dev.balsa.raft.wal;

@@ -11,6 +11,7 @@ module dev.balsa.raft.netty {
   requires io.netty.handler;
   requires io.netty.transport;
   requires org.slf4j;
+  requires static org.jspecify;
 
   exports dev.balsa.raft.netty;
   exports dev.balsa.raft.netty.tls;

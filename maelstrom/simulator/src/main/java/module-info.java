@@ -9,6 +9,7 @@ module dev.balsa.raft.simulator {
   requires java.management;
   requires jdk.management;
   requires static info.picocli;
+  requires static org.jspecify;
 
   exports dev.balsa.raft.simulator;
 

@@ -21,6 +21,9 @@ import java.util.List;
  * @param transferee the member that leadership is being handed to, 0 if none
  * @param membership the configuration in force
  * @param progress a leader's view of each other member, ascending by id; empty otherwise
+ * @param snapshotFailures how many snapshots in a row this member has failed to write; 0 after one
+ *     succeeds. While it is above 0 the log is not compacted. Always 0 in the status of a {@code
+ *     RawNode}, which writes no snapshots
  */
 public record Status(
     MemberId self,
@@ -37,7 +40,44 @@ public record Status(
     boolean diskStalled,
     long transferee,
     Membership membership,
-    List<PeerProgress> progress) {
+    List<PeerProgress> progress,
+    int snapshotFailures) {
+  /** A status without snapshot failures. */
+  public Status(
+      MemberId self,
+      long group,
+      RoleType role,
+      long leader,
+      HardState hardState,
+      EntryId last,
+      long durableIndex,
+      long appliedIndex,
+      long firstIndex,
+      long snapshotIndex,
+      boolean storageFull,
+      boolean diskStalled,
+      long transferee,
+      Membership membership,
+      List<PeerProgress> progress) {
+    this(
+        self,
+        group,
+        role,
+        leader,
+        hardState,
+        last,
+        durableIndex,
+        appliedIndex,
+        firstIndex,
+        snapshotIndex,
+        storageFull,
+        diskStalled,
+        transferee,
+        membership,
+        progress,
+        0);
+  }
+
   /**
    * How far a peer's log is known to agree with the leader's.
    *

@@ -366,12 +366,13 @@ final class GroupLoop<R> extends TickWheel.Timer {
       work.carryOut(now);
     }
     clients.tellEndings();
+    isStatusOld |= status.snapshotFailures() != snapshots.failures();
     if (now != null || isStatusOld || isStatusAsked) {
       isStatusOld = false;
       if (isStatusAsked) {
         isStatusAsked = false;
       }
-      status = raw.status();
+      status = Statuses.withSnapshotFailures(raw.status(), snapshots.failures());
       onStatus();
     }
     host.wakeAt(this, dueTick());

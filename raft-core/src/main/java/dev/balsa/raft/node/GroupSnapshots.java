@@ -55,6 +55,8 @@ final class GroupSnapshots {
 
   private boolean isFetching;
 
+  private int failures;
+
   /** Who has asked for one that is not begun yet. */
   private List<SnapshotAsk> asked = new ArrayList<>();
 
@@ -91,6 +93,11 @@ final class GroupSnapshots {
     this.pause = new Backoff(parts.options.electionTicks());
     this.roomPause = new Backoff(MAX_ROOM_PAUSE * parts.options.electionTicks());
     this.schedule = new SnapshotSchedule(parts, group.id(), snapshotIndex);
+  }
+
+  /** How many snapshots in a row could not be written. */
+  int failures() {
+    return failures;
   }
 
   // ---------------------------------------------------------------- taken here
@@ -194,6 +201,7 @@ final class GroupSnapshots {
       onTakingEnded(raw.status().snapshotIndex());
       return;
     }
+    failures = 0;
     schedule.onWritten(bytes);
     roomPause.end();
     long first = firstIndexToKeep(snapshot.index());
@@ -209,6 +217,8 @@ final class GroupSnapshots {
     if (!parts.closing) {
       LOG.warn("group {}: snapshot {} could not be written", group.id(), snapshot.id(), cause);
     }
+    failures++;
+    group.touch();
     endAwaiting(ask -> ask.fail(cause));
     isTaking = false;
     schedule.onFailed(snapshot.index());

@@ -133,9 +133,30 @@ public interface Transport extends AutoCloseable {
    * @param bootMark the random number of this start; 0 if there is none
    * @param address where it listens for its peers, as {@link Listener#addressOf} has it; empty if
    *     it is no member yet
+   * @param featureLevel the highest {@linkplain dev.balsa.raft.model.Membership#featureLevel()
+   *     feature level} that the peer supports, or {@link #UNKNOWN_FEATURE_LEVEL}. A transport
+   *     carries the value unchanged; a peer of a release that sends none has level 0
    */
   record Handshake(
-      long clusterId, MemberId from, MemberId to, long bootEpoch, long bootMark, String address) {
+      long clusterId,
+      MemberId from,
+      MemberId to,
+      long bootEpoch,
+      long bootMark,
+      String address,
+      int featureLevel) {
+    /**
+     * The level of a peer whose transport does not carry it. Such a peer is accepted, but the
+     * feature level cannot be raised while it is a member.
+     */
+    public static final int UNKNOWN_FEATURE_LEVEL = -1;
+
+    /** A handshake with an {@linkplain #UNKNOWN_FEATURE_LEVEL unknown} feature level. */
+    public Handshake(
+        long clusterId, MemberId from, MemberId to, long bootEpoch, long bootMark, String address) {
+      this(clusterId, from, to, bootEpoch, bootMark, address, UNKNOWN_FEATURE_LEVEL);
+    }
+
     /** What this member, with that listener, says when it looks for {@code to}. */
     public static Handshake of(LogIdentity self, Listener listener, MemberId to) {
       return new Handshake(
@@ -144,7 +165,8 @@ public interface Transport extends AutoCloseable {
           to,
           self.bootEpoch(),
           self.bootMark(),
-          listener.addressOf(self.member().id()));
+          listener.addressOf(self.member().id()),
+          listener.featureLevel());
     }
   }
 
@@ -211,6 +233,11 @@ public interface Transport extends AutoCloseable {
     /** Where a member listens, this one also if it has left; empty if that is not known. */
     default String addressOf(long id) {
       return addresses().getOrDefault(id, "");
+    }
+
+    /** The highest feature level that this member supports; sent in its handshakes. */
+    default int featureLevel() {
+      return Handshake.UNKNOWN_FEATURE_LEVEL;
     }
 
     /** A peer fetches a snapshot: opens it, or returns null if it is gone. */
