@@ -132,11 +132,22 @@ public final class RawNode {
   }
 
   /**
-   * Appends these commands in order if this member leads; all of them, or none.
+   * Appends these commands in order if this member leads; all of them, or none. The commands are
+   * copied, so the caller may reuse the list and the arrays.
    *
    * @param commands at least one
    */
   public ProposeResult propose(List<byte[]> commands) {
+    return proposeNoCopy(copyOf(commands));
+  }
+
+  /**
+   * Like {@link #propose}, but the arrays become the payloads of the log entries. The caller must
+   * never modify them again. The list is not kept.
+   *
+   * @param commands at least one
+   */
+  public ProposeResult proposeNoCopy(List<byte[]> commands) {
     raft.wake();
     ProposeResult result = raft.requests().propose(commands);
     if (trace != null) {
@@ -181,17 +192,36 @@ public final class RawNode {
 
   /**
    * Sends these commands to the leader. The answer comes as a {@link
-   * dev.balsa.raft.model.ForwardState}, or never.
+   * dev.balsa.raft.model.ForwardState}, or never. The commands are copied, so the caller may reuse
+   * the list and the arrays.
    *
    * @return null if sent, else why not
    */
   public Refusal forward(RequestId first, List<byte[]> commands) {
+    return forwardNoCopy(first, copyOf(commands));
+  }
+
+  /**
+   * Like {@link #forward}, but the list and the arrays become part of the message. The caller must
+   * never modify them again.
+   *
+   * @return null if sent, else why not
+   */
+  public Refusal forwardNoCopy(RequestId first, List<byte[]> commands) {
     raft.wake();
     Refusal refusal = raft.requests().forward(first, commands);
     if (trace != null) {
       trace.on(new TraceEvent.Forwarded(first, commands.size(), refusal));
     }
     return refusal;
+  }
+
+  private static List<byte[]> copyOf(List<byte[]> commands) {
+    byte[][] copies = commands.toArray(new byte[0][]);
+    for (int i = 0; i < copies.length; i++) {
+      copies[i] = copies[i].clone();
+    }
+    return List.of(copies);
   }
 
   /**
