@@ -75,6 +75,7 @@ final class Handshakes {
             .setBootMark(handshake.bootMark())
             .setPurpose(purpose)
             .setAddress(address.length() <= MAX_ADDRESS_CHARS ? address : "")
+            .setFeatureLevel(handshake.featureLevel())
             .build()
             .toByteArray());
   }
@@ -209,7 +210,8 @@ final class Handshakes {
         new MemberId(hello.getToId(), hello.getToIncarnation()),
         hello.getBootEpoch(),
         hello.getBootMark(),
-        hello.getAddress());
+        hello.getAddress(),
+        hello.getFeatureLevel());
   }
 
   static int code(HandshakeRefusal refusal) {

@@ -44,6 +44,11 @@ class ForwardingListener implements Listener {
   }
 
   @Override
+  public int featureLevel() {
+    return to.featureLevel();
+  }
+
+  @Override
   public void onRefused(long peer, RefusedHandshake refused) {
     to.onRefused(peer, refused);
   }

@@ -29,12 +29,14 @@ import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.IOException;
 import java.io.InputStream;
@@ -63,16 +65,18 @@ class WireFormatTest {
     Map<String, String> actual = new LinkedHashMap<>();
     messages().forEach((name, message) -> actual.put(name, hex(message)));
     LogIdentity self = new LogIdentity(0x77, ROUTE.from(), 9);
-    actual.put("hello", hello(""));
+    actual.put("hello", hello("", 0));
     actual.put("accepted", hex(Handshakes.acceptance(UnpooledByteBufAllocator.DEFAULT, self, 1)));
     actual.put("refused", refusal(self, RefusedHandshake.of(HandshakeRefusal.WRONG_INCARNATION)));
     actual.put(
         "refused, older copy",
         refusal(self, new RefusedHandshake(HandshakeRefusal.OLDER_COPY, 300, 0)));
-    actual.put("hello, of a member", hello("10.0.0.1:7001"));
+    actual.put("hello, of a member", hello("10.0.0.1:7001", 0));
     actual.put(
         "chunk checksum",
         Integer.toHexString(SnapshotFrames.checksum(1L << 40, new byte[] {1, 2, 3}, 0, 3)));
+    actual.put("hello, feature level 1", hello("", 1));
+    actual.put("hello, unknown feature level", hello("", Handshake.UNKNOWN_FEATURE_LEVEL));
     String text =
         actual.entrySet().stream()
             .map(each -> each.getKey() + ": " + each.getValue() + "\n")
@@ -80,10 +84,20 @@ class WireFormatTest {
     assertThat(text).isEqualTo(pinned());
   }
 
-  private static String hello(String address) {
-    Handshake handshake = new Handshake(0x77, ROUTE.from(), ROUTE.to(), 9, 0, address);
+  private static String hello(String address, int featureLevel) {
+    Handshake handshake =
+        new Handshake(0x77, ROUTE.from(), ROUTE.to(), 9, 0, address, featureLevel);
     return hex(
         Handshakes.hello(UnpooledByteBufAllocator.DEFAULT, handshake, Handshakes.PURPOSE_MESSAGES));
+  }
+
+  @Test
+  void featureLevelSurvivesTheHelloAndIsZeroWhenAbsent() throws Exception {
+    for (int level : new int[] {0, 1, Handshake.UNKNOWN_FEATURE_LEVEL}) {
+      ByteBuf frame = Unpooled.wrappedBuffer(ByteBufUtil.decodeHexDump(hello("", level)));
+      Wire.Hello hello = Wire.Hello.parseFrom(Handshakes.firstFrame(frame));
+      assertThat(Handshakes.handshake(hello).featureLevel()).isEqualTo(level);
+    }
   }
 
   @Test
