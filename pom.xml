@@ -74,6 +74,8 @@
     <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
     <google-java-format.version>1.28.0</google-java-format.version>
+    <error-prone.version>2.42.0</error-prone.version>
+    <nullaway.version>0.14.3</nullaway.version>
     <jacoco.version>0.8.15</jacoco.version>
     <pitest.version>1.30.0</pitest.version>
     <pitest-junit5.version>1.2.3</pitest-junit5.version>
@@ -90,7 +92,14 @@
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
     <skipE2e>false</skipE2e>
-    <lint.args>-Xlint:all,-processing</lint.args>
+    <!--
+      Without "exports": it demands "requires transitive" for the JSpecify annotations on public classes, and then every
+      modular application would need JSpecify to compile.
+    -->
+    <lint.args>-Xlint:all,-processing,-exports</lint.args>
+    <!-- Error Prone's default checks. With -Werror its warnings fail the build too. -->
+    <error-prone.args>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-[^/]*/.*|${unchecked.sources}) -XepOpt:NullAway:OnlyNullMarked=true</error-prone.args>
+    <nullaway.jspecify>false</nullaway.jspecify>
   </properties>
 
   <dependencyManagement>
@@ -322,6 +331,53 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!--
+              Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". A listed file that is gone
+              matches in any package of its source root: it has been moved.
+            -->
+            <id>list-unchecked-sources</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <resourcelist id="listed" basedir="${maven.multiModuleProjectDirectory}">
+                  <file file="${maven.multiModuleProjectDirectory}/.mvn/unchecked-sources.txt"/>
+                  <filterchain>
+                    <linecontainsregexp>
+                      <regexp pattern="^[^#].*\.java"/>
+                    </linecontainsregexp>
+                  </filterchain>
+                </resourcelist>
+                <pathconvert property="unchecked.in.place" pathsep="|" dirsep="/">
+                  <restrict>
+                    <resources refid="listed"/>
+                    <exists/>
+                  </restrict>
+                  <regexpmapper from="([^/]+/src/(main|test)/java/.*)" to="\1" handledirsep="true"/>
+                </pathconvert>
+                <pathconvert property="unchecked.moved" pathsep="|" dirsep="/">
+                  <restrict>
+                    <resources refid="listed"/>
+                    <not>
+                      <exists/>
+                    </not>
+                  </restrict>
+                  <regexpmapper from="([^/]+/src/(main|test)/java)/.*/([^/]+)" to="\1/.*/\3" handledirsep="true"/>
+                </pathconvert>
+                <property name="unchecked.sources" value="${unchecked.in.place}|${unchecked.moved}"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>${maven-compiler-plugin.version}</version>
         <configuration>
@@ -329,13 +385,40 @@
           <compilerArgs>
             <arg>${lint.args}</arg>
             <arg>-Werror</arg>
+            <!-- Error Prone requires these two. -->
+            <arg>-XDcompilePolicy=simple</arg>
+            <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>
+          <annotationProcessorPaths>
+            <path>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_core</artifactId>
+              <version>${error-prone.version}</version>
+            </path>
+            <path>
+              <groupId>com.uber.nullaway</groupId>
+              <artifactId>nullaway</artifactId>
+              <version>${nullaway.version}</version>
+            </path>
+          </annotationProcessorPaths>
         </configuration>
         <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <!-- NullAway checks only @NullMarked classes, so a class without the annotation is an error. -->
+                <arg>${error-prone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify} -Xep:RequireExplicitNullMarking:ERROR</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
           <execution>
             <id>default-testCompile</id>
             <configuration>
               <useModulePath>false</useModulePath>
+              <compilerArgs combine.children="append">
+                <arg>${error-prone.args} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
+              </compilerArgs>
             </configuration>
           </execution>
         </executions>
@@ -406,6 +489,16 @@
   </build>
 
   <profiles>
+    <!-- NullAway's JSpecify mode also checks type arguments and array elements. It needs the javac of JDK 22 or newer. -->
+    <profile>
+      <id>jspecify-mode</id>
+      <activation>
+        <jdk>[22,)</jdk>
+      </activation>
+      <properties>
+        <nullaway.jspecify>true</nullaway.jspecify>
+      </properties>
+    </profile>
     <!-- What each module is made of, beside its jar (classifier cyclonedx). -->
     <profile>
       <id>sbom</id>
