@@ -20,12 +20,19 @@ import java.util.TreeMap;
  *
  * <p>A member's {@linkplain Member#context() context} is its address, and after the first line
  * break whatever the user wants to say of it: {@link #addressOf} and {@link #noteOf} take it apart.
+ *
+ * <p>White space around an address is dropped. Its syntax is the {@link Transport}'s: a node
+ * validates and normalizes the addresses when it founds a cluster with them.
  */
 public final class Members {
   private final List<Member> members;
 
-  private Members(List<Member> members) {
+  /** The addresses exactly as they were given, by id. The cluster id is a hash of these. */
+  private final TreeMap<Long, String> written;
+
+  private Members(List<Member> members, TreeMap<Long, String> written) {
     this.members = List.copyOf(members);
+    this.written = written;
   }
 
   /**
@@ -65,7 +72,7 @@ public final class Members {
 
   /** Nobody yet. */
   public static Members none() {
-    return new Members(List.of());
+    return new Members(List.of(), new TreeMap<>());
   }
 
   /**
@@ -76,8 +83,10 @@ public final class Members {
    * @param note whatever the user wants to say of it, may be empty
    */
   public Members and(long id, String address, String note) {
-    if (address.indexOf('\n') >= 0) {
-      throw new IllegalArgumentException("an address has no line break: " + address);
+    String stripped = address.strip();
+    if (stripped.indexOf('\n') >= 0) {
+      throw new IllegalArgumentException(
+          "an address has no line break: " + address.replace("\n", "\\n").replace("\r", "\\r"));
     }
     for (Member member : members) {
       if (member.id() == id) {
@@ -86,8 +95,10 @@ public final class Members {
       }
     }
     List<Member> all = new ArrayList<>(members);
-    all.add(Member.of(id, note.isEmpty() ? address : address + "\n" + note));
-    return new Members(all);
+    all.add(Member.of(id, note.isEmpty() ? stripped : stripped + "\n" + note));
+    TreeMap<Long, String> allWritten = new TreeMap<>(written);
+    allWritten.put(id, address);
+    return new Members(all, allWritten);
   }
 
   /** The first configuration of their cluster. */
@@ -118,7 +129,7 @@ public final class Members {
   static String problemOf(MembershipChange change, Transport transport) {
     for (MembershipChange.Step step : change.steps()) {
       String problem =
-          step.context() == null ? null : transport.problemOf(addressOf(step.context()));
+          step.context() == null ? null : transport.problemOf(addressOf(step.context()).strip());
       if (problem != null) {
         return "member " + MemberId.text(step.id()) + ": " + problem;
       }
@@ -126,10 +137,96 @@ public final class Members {
     return null;
   }
 
+  /** The same change with its addresses in the transport's canonical spelling. */
+  static MembershipChange normalized(MembershipChange change, Transport transport) {
+    List<MembershipChange.Step> steps = new ArrayList<>();
+    for (MembershipChange.Step step : change.steps()) {
+      if (step instanceof MembershipChange.AddVoter add) {
+        steps.add(new MembershipChange.AddVoter(normalized(add.member(), transport)));
+      } else if (step instanceof MembershipChange.AddLearner add) {
+        steps.add(new MembershipChange.AddLearner(normalized(add.member(), transport)));
+      } else if (step instanceof MembershipChange.UpdateContext update) {
+        steps.add(
+            new MembershipChange.UpdateContext(
+                update.id(), normalized(update.context(), transport)));
+      } else {
+        steps.add(step);
+      }
+    }
+    return new MembershipChange(steps, change.expected(), change.explicitLeave());
+  }
+
+  /** The same members, and the same cluster id, with addresses in their canonical spelling. */
+  Members normalized(Transport transport) {
+    return new Members(members.stream().map(each -> normalized(each, transport)).toList(), written);
+  }
+
+  private static Member normalized(Member member, Transport transport) {
+    return new Member(
+        member.memberId(),
+        member.witness(),
+        member.priority(),
+        member.autoPromote(),
+        normalized(member.context(), transport));
+  }
+
+  private static String normalized(String context, Transport transport) {
+    String address = addressOf(context);
+    return transport.normalize(address.strip()) + context.substring(address.length());
+  }
+
+  /**
+   * Which two members would share an address after this change; null if none. A pair that shares
+   * one already does not count: it must not block the changes that repair it.
+   */
+  static String conflictOf(MembershipChange change, Membership current, Transport transport) {
+    Map<Long, String> before = new TreeMap<>();
+    current.members().forEach(member -> before.put(member.id(), addressOf(member)));
+    TreeMap<Long, String> after = new TreeMap<>(before);
+    // Steps that add a member twice or update an unknown one are left to the core to refuse.
+    for (MembershipChange.Step step : change.steps()) {
+      if (step instanceof MembershipChange.Remove) {
+        after.remove(step.id());
+      } else if (step instanceof MembershipChange.UpdateContext) {
+        after.replace(step.id(), addressOf(step.context()));
+      } else if (step.context() != null) {
+        after.putIfAbsent(step.id(), addressOf(step.context()));
+      }
+    }
+    return conflictOf(before, after, transport);
+  }
+
+  private static String conflictOf(
+      Map<Long, String> before, TreeMap<Long, String> after, Transport transport) {
+    for (long one : after.keySet()) {
+      for (long other : after.tailMap(one, false).keySet()) {
+        if (share(after, one, other, transport) && !share(before, one, other, transport)) {
+          return "member "
+              + MemberId.text(one)
+              + " ("
+              + after.get(one).strip()
+              + ") and member "
+              + MemberId.text(other)
+              + " ("
+              + after.get(other).strip()
+              + ") would have the same address; give each member a host or port of its own";
+        }
+      }
+    }
+    return null;
+  }
+
+  private static boolean share(
+      Map<Long, String> addresses, long one, long other, Transport transport) {
+    return addresses.containsKey(one)
+        && addresses.containsKey(other)
+        && transport.isSameEndpoint(addresses.get(one), addresses.get(other));
+  }
+
   /**
    * Refuses members at whose addresses nobody could listen.
    *
-   * @throws IllegalArgumentException naming the first whose address is none
+   * @throws IllegalArgumentException naming the first whose address is none, or two that share one
    */
   void requireAddresses(Transport transport) {
     addresses()
@@ -140,6 +237,10 @@ public final class Members {
                 throw new IllegalArgumentException("member " + MemberId.text(id) + ": " + problem);
               }
             });
+    String conflict = conflictOf(Map.of(), new TreeMap<>(addresses()), transport);
+    if (conflict != null) {
+      throw new IllegalArgumentException(conflict);
+    }
   }
 
   /** What the user said of this member; empty if nothing. */
@@ -153,17 +254,19 @@ public final class Members {
    * Clusters that might meet on a network are told apart by their tokens. For a cluster that
    * begins: one that exists keeps its id when its members or their addresses change, and a list
    * that follows them leads to another.
+   *
+   * <p>Addresses count exactly as they were given, not normalized, so that the id of a list never
+   * changes between releases. Give every founding member the same text.
    */
   public long clusterId(String token) {
     MessageDigest digest = sha256();
     digest.update(token.getBytes(StandardCharsets.UTF_8));
-    addresses()
-        .forEach(
-            (id, address) -> {
-              digest.update((byte) 0);
-              digest.update(ByteBuffer.allocate(Long.BYTES).putLong(0, id));
-              digest.update(address.getBytes(StandardCharsets.UTF_8));
-            });
+    written.forEach(
+        (id, address) -> {
+          digest.update((byte) 0);
+          digest.update(ByteBuffer.allocate(Long.BYTES).putLong(0, id));
+          digest.update(address.getBytes(StandardCharsets.UTF_8));
+        });
     long id = ByteBuffer.wrap(digest.digest()).getLong();
     return id == 0 ? 1 : id;
   }

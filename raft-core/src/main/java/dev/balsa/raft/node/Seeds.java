@@ -23,11 +23,22 @@ final class Seeds {
   }
 
   /**
-   * The first answer.
+   * The first answer, for a directory that is still to be formatted.
    *
+   * @throws IllegalArgumentException if any seed is an impossible address, also if another answers
    * @throws IOException naming all of them if nobody answers
    */
   Introduction ask() throws IOException {
+    for (String address : addresses) {
+      String problem = transport.problemOf(address.strip());
+      if (problem != null) {
+        throw new IllegalArgumentException("join(...): " + problem);
+      }
+    }
+    return firstAnswer();
+  }
+
+  private Introduction firstAnswer() throws IOException {
     if (answer != null) {
       return answer;
     }
@@ -39,9 +50,9 @@ final class Seeds {
                 + " here");
     for (String address : addresses) {
       try {
-        answer = transport.ask(address);
+        answer = transport.ask(address.strip());
         return answer;
-      } catch (IOException e) {
+      } catch (IOException | IllegalArgumentException e) {
         problem.addSuppressed(e);
       }
     }
@@ -50,6 +61,7 @@ final class Seeds {
 
   /** Who is to be heard and answered before this one knows a configuration. */
   Members contacts() throws IOException {
-    return Members.of(ask().addresses());
+    // Not validated: a directory that exists must start with the seeds that it has run with.
+    return Members.of(firstAnswer().addresses());
   }
 }

@@ -49,6 +49,25 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
+   * The canonical spelling of an address, which is what a configuration stores. Returns an address
+   * that {@link #problemOf} refuses unchanged. The default returns every address unchanged. Does
+   * not block; may be called by any thread, also before {@link #start}.
+   */
+  default String normalize(String address) {
+    return address;
+  }
+
+  /**
+   * Whether two addresses, however spelled, name one endpoint that only one member can listen on.
+   * Two members are not given such addresses. The default is false, which suits a transport that
+   * routes by member id. Does not block or throw; may be called by any thread, also before {@link
+   * #start}.
+   */
+  default boolean isSameEndpoint(String address, String other) {
+    return false;
+  }
+
+  /**
    * Names a peer's address, or a new one; connections follow by themselves. It may be one from the
    * log that {@link #problemOf} would keep out of it by now, and is tried if that is possible.
    *
