@@ -22,6 +22,9 @@ final class CommandBatch<R> implements StateMachine.Batch<R> {
 
   private Object[] results;
 
+  /** The index of the command that the state machine read last; 0 if none. */
+  private long lastRead;
+
   /**
    * @param entries ascending and without gaps
    * @param awaited who waits for which of them; null if nobody does
@@ -68,7 +71,26 @@ final class CommandBatch<R> implements StateMachine.Batch<R> {
 
   @Override
   public byte[] command(int position) {
-    return entries.get(offset(position)).data();
+    // The entry's array is also in the cache, from which lagging followers are served.
+    return commandNoCopy(position).clone();
+  }
+
+  @Override
+  public byte[] commandNoCopy(int position) {
+    Entry entry = entries.get(offset(position));
+    lastRead = entry.index();
+    return entry.data();
+  }
+
+  /** Where the state machine was in this batch, for error messages. */
+  String describePosition() {
+    long first = size == 0 ? entries.get(0).index() : index(0);
+    long last = size == 0 ? entries.get(entries.size() - 1).index() : index(size - 1);
+    if (first == last) {
+      return "index " + first;
+    }
+    String range = first + " to " + last;
+    return lastRead == 0 ? "indexes " + range : "index " + lastRead + " (batch " + range + ")";
   }
 
   @Override

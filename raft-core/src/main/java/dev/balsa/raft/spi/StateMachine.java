@@ -72,8 +72,19 @@ public interface StateMachine<R> {
      */
     long index(int position);
 
-    /** The bytes of the command at {@code position}; not to be changed. */
+    /**
+     * The bytes of the command at {@code position}, in a new array with each call. The caller may
+     * keep and change it.
+     */
     byte[] command(int position);
+
+    /**
+     * As {@link #command}, but returns the log's own array instead of a copy. The caller may keep
+     * it and must never change it: the same array is cached and sent to other members.
+     */
+    default byte[] commandNoCopy(int position) {
+      return command(position);
+    }
 
     /** Whether somebody on this member waits for the result at {@code position}. */
     boolean isAwaited(int position);
