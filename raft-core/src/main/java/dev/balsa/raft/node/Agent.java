@@ -31,4 +31,11 @@ public interface Agent {
    * brings the work; must not block. To be set before the host is used.
    */
   void onWork(Runnable wakeUp);
+
+  /**
+   * Declares that only this thread runs the agent from now on. Blocking on the host's futures then
+   * throws on that thread also between two calls of {@link #doWork}, instead of deadlocking.
+   * Optional; for any thread.
+   */
+  default void pinTo(Thread thread) {}
 }

@@ -40,4 +40,9 @@ final class AgentGroup implements Agent {
   public void onWork(Runnable wakeUp) {
     agents.forEach(agent -> agent.onWork(wakeUp));
   }
+
+  @Override
+  public void pinTo(Thread thread) {
+    agents.forEach(agent -> agent.pinTo(thread));
+  }
 }

@@ -2,6 +2,9 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.ProposeResponse;
+import dev.balsa.raft.message.ReadIndexResponse;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.ProposeResult;
@@ -31,6 +34,11 @@ final class GroupClients<R> {
 
   /** Before this tick nobody's time is over; of no meaning while nobody waits. */
   private long earliestDeadline;
+
+  /** The link to the leader that this member follows; null if it follows none. */
+  private LeaderLink link;
+
+  private long followed;
 
   GroupClients(HostParts parts, GroupLoop<R> group, RawNode raw, long applied) {
     this.group = group;
@@ -99,24 +107,24 @@ final class GroupClients<R> {
   }
 
   void onRestoreAsk(RestoreAsk ask) {
-    if (group.isOut()) {
-      endings.end(() -> ask.refuse(stopped()));
-      return;
-    }
-    Refusal refusal = guarded(ask, raw::restoreFromLeader);
+    Refusal refusal = isGone() ? gone() : guarded(ask, raw::restoreFromLeader);
     endings.end(refusal == null ? () -> ask.succeed(null) : () -> ask.refuse(refusal));
   }
 
   void onTransfer(Transfer transfer) {
     transfers.onAnswer(
-        transfer, group.isOut() ? stopped() : guarded(transfer, () -> handOver(transfer.target)));
+        transfer,
+        isGone()
+            ? gone()
+            : guarded(transfer, () -> handOver(transfer.target, "transferLeadership was called")));
   }
 
   void onChange(MembershipRequest request) {
     request.deadline = group.host().requestDeadline();
     expect(request.deadline);
-    if (group.isOut()) {
-      endings.end(() -> request.refuse(stopped()));
+    if (isGone()) {
+      Refusal refusal = gone();
+      endings.end(() -> request.refuse(refusal));
     } else {
       changes.onAnswer(request, guarded(request, () -> change(request)));
     }
@@ -140,10 +148,19 @@ final class GroupClients<R> {
   }
 
   /** Hands leadership over; null if begun. During a transfer nothing is appended. */
-  Refusal handOver(long target) {
+  Refusal handOver(long target, String cause) {
+    group.events().onTransfer(cause);
     // What was asked before goes before.
     proposer.flush();
     return raw.transferLeadership(target);
+  }
+
+  private boolean isGone() {
+    return group.isOut() || group.isRemoved();
+  }
+
+  private Refusal gone() {
+    return group.isOut() ? stopped() : Refusals.removed(raw.status());
   }
 
   private static Refusal stopped() {
@@ -154,8 +171,54 @@ final class GroupClients<R> {
 
   /** Brings to the core what has gathered. */
   void flush() {
+    if (group.isRemoved()) {
+      refuseUnsent(Refusals.removed(raw.status()));
+    } else if (link != null && link.isOneWay(group.host().ticks())) {
+      if (canFlush()) {
+        // The unanswered probes may all have been of another group, whose leader lacks a quorum.
+        reads.probe();
+      }
+      refuseUnsent(Refusals.leaderUnreachable(followed));
+    }
     proposer.flush();
     reads.flush();
+  }
+
+  private void refuseUnsent(Refusal refusal) {
+    proposer.refuseWaiting(refusal);
+    if (!reads.isIdle()) {
+      reads.stop(refusal);
+    }
+  }
+
+  /** A peer has sent this, and the core has seen it. */
+  void onMessage(Message message) {
+    if (link == null || message.from() != followed) {
+      return;
+    }
+    long now = group.host().ticks();
+    if (message instanceof ReadIndexResponse || message instanceof ProposeResponse) {
+      link.onAnswer(now);
+    } else if (link.onHeard(now)) {
+      if (reads.probe()) {
+        link.onProbed(now);
+      } else {
+        // Without probes, the lack of answers means nothing.
+        link.reset(now);
+      }
+    }
+  }
+
+  boolean isProbeAnswer(Message message) {
+    return message instanceof ReadIndexResponse answer && reads.isProbe(answer.request());
+  }
+
+  private void follow(long leader) {
+    if (link != null) {
+      link.release();
+    }
+    followed = leader;
+    link = leader == 0 ? null : group.host().linkTo(leader);
   }
 
   /** Whether something waits that {@link #flush} would try. */
@@ -189,6 +252,7 @@ final class GroupClients<R> {
   /** Another role of this member, or another leader. */
   void onSoftState(SoftState before, SoftState now) {
     if (now.leader() != before.leader() || before.role() == RoleType.LEADER) {
+      follow(now.role() == RoleType.LEADER ? 0 : now.leader());
       long settled = group.host().settleDeadline();
       expect(settled);
       proposer.onLeaderChanged(settled);
@@ -214,6 +278,7 @@ final class GroupClients<R> {
   /** Nothing is asked of the core any more: ends all; returns why what waits elsewhere ends. */
   Refusal stop() {
     Refusal refusal = stopped();
+    follow(0);
     proposer.stop(refusal);
     reads.stop(refusal);
     transfers.stop(refusal);

@@ -20,12 +20,13 @@ final class GroupHealth {
   private final HostParts parts;
   private final long id;
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
-  private final CompletableFuture<Void> terminated = new CompletableFuture<>();
+  private final CompletableFuture<Void> terminated;
   private volatile Runnable onFailure = () -> {};
 
   GroupHealth(HostParts parts, long id) {
     this.parts = parts;
     this.id = id;
+    this.terminated = new HostFuture<>(parts.threads::isNeededToStop);
   }
 
   long id() {

@@ -38,6 +38,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
   private final Retries retries;
   private final ReadyWork<R> work;
   private final SelfWatch self;
+  private final GroupEventLog events;
   private final RequestGate requestGate;
   private final RequestGate messageGate;
   private final TaskQueue messages = new TaskQueue();
@@ -49,7 +50,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
   private Ready ready;
 
   private boolean isActive;
-  private boolean isStopped;
+  private volatile boolean isStopped;
 
   /** Whether the status that people see is behind in more than what heartbeats bring. */
   private boolean isStatusOld;
@@ -77,6 +78,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     this.retries = new Retries(parts, this);
     this.work = new ReadyWork<>(parts, this, raw, applier);
     this.self = self;
+    this.events = new GroupEventLog(status);
     this.requestGate =
         new RequestGate(parts.gate, parts.options.inboxCapacity(), parts.options.inboxBytes());
     this.messageGate = peers.share();
@@ -126,7 +128,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     if (!isStatusAsked) {
       isStatusAsked = true;
     }
-    return status;
+    return isOut() ? Statuses.stopped(status) : status;
   }
 
   /** Hands over what a worker has done. For any thread. */
@@ -138,6 +140,15 @@ final class GroupLoop<R> extends TickWheel.Timer {
   NodeState state() {
     NodeState state = health.state();
     return state == NodeState.RUNNING && self.isRemoved() ? NodeState.REMOVED : state;
+  }
+
+  /** Whether this member knows that it has been removed from the group. */
+  boolean isRemoved() {
+    return self.isRemoved();
+  }
+
+  GroupEventLog events() {
+    return events;
   }
 
   boolean isStopped() {
@@ -165,6 +176,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
 
   /** The loop has it now: its first turn names the peers. */
   void begun() {
+    events.onStarted();
     touch();
     raw.hastenElection();
   }
@@ -197,7 +209,10 @@ final class GroupLoop<R> extends TickWheel.Timer {
 
   void enqueue(PeerMessage message) {
     messages.add(message);
-    takePart();
+    // The answer to a probe waits for the next heartbeat, so an idle group takes no turn for it.
+    if (!clients.isProbeAnswer(message.message)) {
+      takePart();
+    }
   }
 
   void enqueue(Request<?, ?> request) {
@@ -213,6 +228,8 @@ final class GroupLoop<R> extends TickWheel.Timer {
     Message message = taken.message;
     raw.step(message);
     self.onMessage(message);
+    events.onMessage(message);
+    clients.onMessage(message);
     isStatusOld |= !(message instanceof Heartbeat || message instanceof HeartbeatResponse);
   }
 
@@ -226,6 +243,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
   /** This peer's process has ended. */
   void onGone(long peer) {
     if (peer == soft.leader()) {
+      events.onLeaderGone();
       touch();
       raw.hastenElection();
     }
@@ -267,7 +285,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     snapshots.onTick(now);
     clients.onTick(now, soft);
     if (applier.hasParkedReads()) {
-      Refusal refusal = new Refusal(Refusal.Reason.TIMED_OUT, soft.leader());
+      Refusal refusal = Refusals.timedOut(parts.options, soft.leader());
       parts.applies.add(Task.of(() -> applier.expireReads(now, refusal)));
     }
   }
@@ -277,7 +295,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     touch();
     requests.run(Integer.MAX_VALUE);
     if (isLeader()) {
-      clients.handOver(0);
+      clients.handOver(0, "it is shutting down");
     }
   }
 
@@ -362,24 +380,31 @@ final class GroupLoop<R> extends TickWheel.Timer {
       clients.tellEndings();
       return;
     }
-    if (now != null) {
-      work.carryOut(now);
-    }
-    clients.tellEndings();
     isStatusOld |= status.snapshotFailures() != snapshots.failures();
-    if (now != null || isStatusOld || isStatusAsked) {
+    boolean isStatusDue = now != null || isStatusOld || isStatusAsked;
+    if (isStatusDue) {
       isStatusOld = false;
       if (isStatusAsked) {
         isStatusAsked = false;
       }
+      // Before listeners and futures hear of this turn: they may ask for the status at once.
       status = Statuses.withSnapshotFailures(raw.status(), snapshots.failures());
+      events.onStatus(status);
+    }
+    if (now != null) {
+      work.carryOut(now);
+    }
+    if (isStatusDue) {
       onStatus();
     }
+    clients.tellEndings();
     host.wakeAt(this, dueTick());
   }
 
   private void onStatus() {
     if (self.maybeRemove(status, host.ticks())) {
+      // Requests that wait for a leader are refused in the next turn.
+      takePart();
       parts.listener.onRemoved(id(), status.membership());
     }
     parts.peers.onStatus(status);

@@ -4,6 +4,7 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -34,6 +35,8 @@ final class HostLoop implements Agent {
   /** What clients ask. */
   private final Mailbox requests = new Mailbox();
 
+  private final OpenFutures openFutures = new OpenFutures();
+  private final TreeMap<Long, LeaderLink> leaderLinks = new TreeMap<>();
   private final LoopEnding ending;
   private final TickWheel<GroupLoop<?>> wheel = new TickWheel<>();
   private final List<GroupLoop<?>> groups = new ArrayList<>();
@@ -105,6 +108,12 @@ final class HostLoop implements Agent {
     }
   }
 
+  /** Ends all requests without the help of this loop or the apply worker. */
+  void abortRequests() {
+    refuseRequests();
+    openFutures.abort();
+  }
+
   // ---------------------------------------------------------------- called by tasks of the loop
 
   List<GroupLoop<?>> groups() {
@@ -118,6 +127,18 @@ final class HostLoop implements Agent {
   void add(GroupLoop<?> group) {
     groups.add(group);
     GroupTask.of(group, group::begun).run();
+  }
+
+  /** The state of the link to this leader, shared by all groups of this loop that follow it. */
+  LeaderLink linkTo(long leader) {
+    LeaderLink link = leaderLinks.get(leader);
+    if (link == null) {
+      leaderLinks.values().removeIf(LeaderLink::isUnused);
+      link = new LeaderLink(parts.identity.member(), leader, parts.options, ticks);
+      leaderLinks.put(leader, link);
+    }
+    link.acquire();
+    return link;
   }
 
   /** Tells all groups that go on. What one of them breaks by it is its own. */
@@ -271,6 +292,7 @@ final class HostLoop implements Agent {
     inTurn = these;
     begin(these);
     finish(these);
+    openFutures.dropFinished();
     parts.metrics.groupTurns.add(these.size());
     these.clear();
     return work + 1;
@@ -295,6 +317,9 @@ final class HostLoop implements Agent {
   int takeRequests() {
     int count = 0;
     Task task = requests.takeAll();
+    if (task != null) {
+      openFutures.addAll(task);
+    }
     while (task != null) {
       Task following = task.next;
       Request<?, ?> request = (Request<?, ?>) task;

@@ -37,6 +37,7 @@ final class HostParts {
   final RequestGate localReads;
 
   final PeerDirectory peers;
+  final AgentThreads threads = new AgentThreads();
 
   /** How many groups were added and have not failed. */
   final AtomicInteger healthyGroups = new AtomicInteger();

@@ -29,6 +29,7 @@ final class PendingReads {
   private List<Read<?>> waiting = new ArrayList<>();
 
   private long lastSequence;
+  private RequestId lastProbe;
 
   /** Nobody answers reads; tried again at the next tick that is told, or change of leader. */
   private boolean isHeld;
@@ -78,6 +79,20 @@ final class PendingReads {
     parts.metrics.readBatches.add(1);
   }
 
+  /**
+   * Asks for an index that no read waits for. A leader sends heartbeats at once then, and a
+   * follower a message that its leader answers. Returns whether it was asked.
+   */
+  boolean probe() {
+    lastProbe = new RequestId(parts.identity.bootEpoch(), ++lastSequence);
+    return raw.readIndex(lastProbe) == null;
+  }
+
+  /** Whether this is the latest probe. */
+  boolean isProbe(RequestId request) {
+    return request.equals(lastProbe);
+  }
+
   /** The answer has come: returns the reads that it is for if they may be served. */
   ReadBatch onReadState(ReadState state) {
     ReadBatch batch = asked.remove(state.request().sequence());
@@ -123,12 +138,12 @@ final class PendingReads {
       return;
     }
     List<Read<?>> late = reads.subList(0, over);
-    Refusal refusal = new Refusal(Refusal.Reason.TIMED_OUT, raw.status().leader());
+    Refusal refusal = Refusals.timedOut(parts.options, raw.status().leader());
     endings.refuse(new ReadBatch(new ArrayList<>(late)), refusal);
     late.clear();
   }
 
-  /** The node stops: ends all. */
+  /** Ends all: the node stops, or no answer can be expected. */
   void stop(Refusal refusal) {
     endings.refuse(new ReadBatch(waiting), refusal);
     waiting = new ArrayList<>();

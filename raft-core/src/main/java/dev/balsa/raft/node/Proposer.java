@@ -118,12 +118,12 @@ final class Proposer<R> {
     for (Proposal<R> proposal : batch) {
       commands.add(proposal.command);
     }
-    ProposeResult result = raw.propose(commands);
+    ProposeResult result = raw.proposeNoCopy(commands);
     if (result.isAccepted() || !isLeaderReachable(result.refusal())) {
       return result;
     }
     RequestId first = new RequestId(parts.identity.bootEpoch(), lastSequence + 1);
-    Refusal refusal = raw.forward(first, commands);
+    Refusal refusal = raw.forwardNoCopy(first, commands);
     return refusal == null ? null : ProposeResult.refused(refusal);
   }
 
@@ -273,9 +273,10 @@ final class Proposer<R> {
   void onTick(long now) {
     isHeld = false;
     while (!waiting.isEmpty() && waiting.peek().deadline <= now) {
-      endings.refuse(waiting.poll(), new Refusal(Refusal.Reason.TIMED_OUT, raw.status().leader()));
+      endings.refuse(waiting.poll(), Refusals.timedOut(parts.options, raw.status().leader()));
     }
-    pending.expire(now, proposal -> endings.endUnknown(proposal, "not known committed in time"));
+    pending.expire(
+        now, proposal -> endings.endUnknown(proposal, "not known committed in time" + limit()));
     forwarded
         .values()
         .removeIf(
@@ -284,15 +285,25 @@ final class Proposer<R> {
                         sent.items,
                         sent.latest,
                         now,
-                        proposal -> endings.endUnknown(proposal, "no answer of the leader"))
+                        proposal ->
+                            endings.endUnknown(proposal, "no answer of the leader" + limit()))
                     == 0);
+  }
+
+  private String limit() {
+    return " (" + Refusals.timeLimit(parts.options) + ")";
+  }
+
+  /** Refuses those that have been neither appended nor sent to a leader. */
+  void refuseWaiting(Refusal refusal) {
+    while (!waiting.isEmpty()) {
+      endings.refuse(waiting.poll(), refusal);
+    }
   }
 
   /** The node stops: ends all. */
   void stop(Refusal refusal) {
-    while (!waiting.isEmpty()) {
-      endings.refuse(waiting.poll(), refusal);
-    }
+    refuseWaiting(refusal);
     for (Forwarded<R> sent : forwarded.values()) {
       endUnknown(sent.items, "the node stopped before the leader answered");
     }

@@ -35,6 +35,8 @@ import java.util.function.LongFunction;
  * <p><b>Threads.</b> Safe for use by any thread; the agents' own rule is told at {@link Agent}.
  */
 public final class RaftHost {
+  static final String SNAPSHOT_WORKER = "snapshot";
+
   private final HostParts parts;
   private final PeerGate gate;
   private final ApplyWorker applyWorker;
@@ -64,12 +66,13 @@ public final class RaftHost {
   }
 
   private List<Agent> agents(LogWorker log) {
-    List<Agent> onFirst = new ArrayList<>(List.of(parts.loops.get(0)));
-    List<Agent> others = new ArrayList<>(parts.loops.subList(1, parts.loops.size()));
-    (parts.options.logOnLoop() ? onFirst : others).add(log);
-    (parts.options.applyOnLoop() ? onFirst : others).add(applyWorker);
-    others.add(new WorkerAgent("snapshot", parts.snapshots, parts));
-    others.add(new WorkerAgent("fetch", parts.fetches, parts));
+    AgentThreads threads = parts.threads;
+    List<Agent> others = new ArrayList<>(parts.loops.stream().map(threads::track).toList());
+    List<Agent> onFirst = new ArrayList<>(List.of(others.remove(0)));
+    (parts.options.logOnLoop() ? onFirst : others).add(threads.track(log));
+    (parts.options.applyOnLoop() ? onFirst : others).add(threads.track(applyWorker));
+    others.add(threads.track(new WorkerAgent(SNAPSHOT_WORKER, parts.snapshots, parts)));
+    others.add(threads.track(new WorkerAgent("fetch", parts.fetches, parts)));
     others.add(0, onFirst.size() == 1 ? onFirst.get(0) : new AgentGroup("loop", onFirst));
     return List.copyOf(others);
   }
@@ -131,7 +134,7 @@ public final class RaftHost {
     groups.add(group);
     parts.healthyGroups.incrementAndGet();
     loop.post(Task.of(() -> loop.add(group)));
-    return new RaftNode<>(parts, group, this::shutdown, group.health().terminated());
+    return new RaftNode<>(parts, group);
   }
 
   /**
@@ -156,7 +159,7 @@ public final class RaftHost {
     parts.groups = GroupTable.of(groups);
     try {
       parts.transport.start(parts.identity, gate);
-    } catch (IOException | RuntimeException e) {
+    } catch (Throwable e) {
       shutdown();
       throw e;
     }
@@ -171,8 +174,25 @@ public final class RaftHost {
    * #terminated} is done.
    */
   public void shutdown() {
-    parts.closing = true;
-    parts.control.add(Task.of(parts.shutdown::begin));
+    parts.shutdown.request();
+  }
+
+  /**
+   * Stops a host whose {@link #shutdown} does not finish because an agent is stuck or no longer
+   * run: closes the transport, closes the log engine if its worker responds within 2 seconds, and
+   * fails all open futures and {@link #terminated}, on the calling thread. Nothing is applied or
+   * acknowledged afterwards, but for a batch that the state machine already has. Not for a thread
+   * that runs an agent; {@link dev.balsa.raft.node.threads.HostThreads} calls it when needed.
+   *
+   * @param cause what {@link #terminated} fails with
+   */
+  public void abort(Throwable cause) {
+    parts.shutdown.abort(cause);
+  }
+
+  /** The settings that the host was built with. */
+  public NodeOptions options() {
+    return parts.options;
   }
 
   /**

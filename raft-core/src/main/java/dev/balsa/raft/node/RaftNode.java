@@ -10,7 +10,9 @@ import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.threads.HostThreads;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -21,23 +23,34 @@ import java.util.function.Supplier;
  *
  * <p><b>Threads.</b> Safe for use by any thread. Futures are completed by the apply worker, never
  * by the loop; whatever hangs on them runs there and must not block, nor end the process, but for
- * {@link #terminated}.
+ * {@link #terminated}. Calling {@code get} or {@code join} on an unfinished future of this node
+ * from a thread that is needed to complete it (in a callback, the state machine, a listener, or on
+ * the {@linkplain RaftNodeBuilder#loop loop's executor}) throws {@link IllegalStateException}. The
+ * request itself goes on.
  *
  * @param <R> what applying a command results in
  */
 public final class RaftNode<R> implements AutoCloseable {
   private final HostParts parts;
   private final GroupLoop<R> loop;
-  private final Runnable close;
+  private final BooleanSupplier neededThreads;
+
+  /** Null for a node of a {@link RaftHost}, whose owner runs the agents. */
+  private final HostThreads threads;
 
   /** Done a little after the group has ended: when those who wait for it are told. */
   private final CompletableFuture<Void> toldEnd;
 
-  /** {@code close} stops everything, and waits for it where that is possible. */
-  RaftNode(HostParts parts, GroupLoop<R> loop, Runnable close, CompletableFuture<Void> toldEnd) {
+  RaftNode(HostParts parts, GroupLoop<R> loop) {
+    this(parts, loop, null, loop.health().terminated());
+  }
+
+  private RaftNode(
+      HostParts parts, GroupLoop<R> loop, HostThreads threads, CompletableFuture<Void> toldEnd) {
     this.parts = parts;
     this.loop = loop;
-    this.close = close;
+    this.neededThreads = parts.threads.neededForRequests(loop.host());
+    this.threads = threads;
     this.toldEnd = toldEnd;
   }
 
@@ -49,7 +62,7 @@ public final class RaftNode<R> implements AutoCloseable {
   /** The same node, on threads of its own. */
   RaftNode<R> on(HostThreads threads) {
     CompletableFuture<Void> ended = loop.health().terminated();
-    return new RaftNode<>(parts, loop, threads::close, threads.relay(ended));
+    return new RaftNode<>(parts, loop, threads, threads.relay(ended));
   }
 
   /** Who this member is. */
@@ -71,17 +84,39 @@ public final class RaftNode<R> implements AutoCloseable {
    * applied, and with {@link OutcomeUnknownException} otherwise; at the latest about when the
    * request timeout is over.
    *
-   * @param command not to be changed afterwards
+   * @param command copied before this method returns, so the caller may reuse the array
    */
   public CompletableFuture<R> propose(byte[] command) {
-    CompletableFuture<R> future = new CompletableFuture<>();
+    return propose(command, true);
+  }
+
+  /**
+   * As {@link #propose}, but takes ownership of the array instead of copying it.
+   *
+   * @param command must never be changed afterwards, not even once the future is complete: the same
+   *     array is written to the log, cached and sent to other members
+   */
+  public CompletableFuture<R> proposeNoCopy(byte[] command) {
+    return propose(command, false);
+  }
+
+  private CompletableFuture<R> propose(byte[] command, boolean copy) {
+    HostFuture<R> future = newFuture();
     if (command.length > parts.options.maxCommandBytes()) {
-      return refuse(future, Refusal.Reason.TOO_LARGE);
+      return refuse(future, Refusals.tooLarge(parts.options, command.length, leader()));
     }
-    if (!loop.requestGate().maybeEnter(command.length)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+    RequestGate gate = loop.requestGate();
+    if (!gate.maybeEnter(command.length)) {
+      return refuseAsOverloaded(future, gate);
     }
-    return submit(new Proposal<>(loop, loop.requestGate(), command, future), future);
+    byte[] owned;
+    try {
+      owned = copy ? command.clone() : command;
+    } catch (OutOfMemoryError e) {
+      gate.leave(command.length);
+      throw e;
+    }
+    return submit(new Proposal<>(loop, gate, owned, future), future);
   }
 
   /**
@@ -116,10 +151,10 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> readAt(boolean isLocal, LongFunction<T> query) {
-    CompletableFuture<T> future = new CompletableFuture<>();
+    HostFuture<T> future = newFuture();
     RequestGate gate = isLocal ? parts.localReads : loop.requestGate();
     if (!gate.maybeEnter(0)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+      return refuseAsOverloaded(future, gate);
     }
     return submit(new Read<>(loop, gate, isLocal, query, future), future);
   }
@@ -130,9 +165,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * within an election timeout.
    */
   public CompletableFuture<Void> transferLeadership(long target) {
-    CompletableFuture<Void> future = new CompletableFuture<>();
+    HostFuture<Void> future = newFuture();
     if (!loop.requestGate().maybeEnter(0)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+      return refuseAsOverloaded(future, loop.requestGate());
     }
     return submit(new Transfer(loop, loop.requestGate(), target, future), future);
   }
@@ -151,9 +186,7 @@ public final class RaftNode<R> implements AutoCloseable {
   public CompletableFuture<Membership> changeMembership(MembershipChange change) {
     String problem = Members.problemOf(change, parts.transport);
     if (problem != null) {
-      return refuse(
-          new CompletableFuture<>(),
-          new Refusal(Refusal.Reason.INVALID_CHANGE, loop.status().leader(), problem));
+      return refuse(newFuture(), new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), problem));
     }
     return changeMembership(raw -> raw.proposeMembership(change));
   }
@@ -170,9 +203,9 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   private CompletableFuture<Membership> changeMembership(Function<RawNode, ProposeResult> action) {
-    CompletableFuture<Membership> future = new CompletableFuture<>();
+    HostFuture<Membership> future = newFuture();
     if (!loop.requestGate().maybeEnter(0)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+      return refuseAsOverloaded(future, loop.requestGate());
     }
     return submit(new MembershipRequest(loop, loop.requestGate(), action, future), future);
   }
@@ -187,9 +220,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * written, which harms nothing else.
    */
   public CompletableFuture<Long> takeSnapshot() {
-    CompletableFuture<Long> future = new CompletableFuture<>();
+    HostFuture<Long> future = new HostFuture<>(parts.threads.neededForSnapshots(loop.host()));
     if (!loop.requestGate().maybeEnter(0)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+      return refuseAsOverloaded(future, loop.requestGate());
     }
     return submit(new SnapshotAsk(loop, loop.requestGate(), future), future);
   }
@@ -206,16 +239,16 @@ public final class RaftNode<R> implements AutoCloseable {
    * state is as good as any, and it goes on with that.
    */
   public CompletableFuture<Void> restoreFromLeader() {
-    CompletableFuture<Void> future = new CompletableFuture<>();
+    HostFuture<Void> future = newFuture();
     if (!loop.requestGate().maybeEnter(0)) {
-      return refuse(future, Refusal.Reason.OVERLOADED);
+      return refuseAsOverloaded(future, loop.requestGate());
     }
     return submit(new RestoreAsk(loop, loop.requestGate(), future), future);
   }
 
   private <T> CompletableFuture<T> submit(Request<?, ?> request, CompletableFuture<T> future) {
     if (parts.closing) {
-      request.refuse(refusal(Refusal.Reason.STOPPED));
+      request.refuse(new Refusal(Refusal.Reason.STOPPED, leader()));
       return future;
     }
     loop.host().ask(request);
@@ -226,23 +259,28 @@ public final class RaftNode<R> implements AutoCloseable {
     return future;
   }
 
-  private <T> CompletableFuture<T> refuse(CompletableFuture<T> future, Refusal.Reason reason) {
-    return refuse(future, refusal(reason));
+  private <T> HostFuture<T> newFuture() {
+    return new HostFuture<>(neededThreads);
   }
 
-  private <T> CompletableFuture<T> refuse(CompletableFuture<T> future, Refusal refusal) {
+  private <T> CompletableFuture<T> refuseAsOverloaded(HostFuture<T> future, RequestGate gate) {
+    return refuse(future, Refusals.overloaded(parts.options, gate, leader()));
+  }
+
+  private <T> CompletableFuture<T> refuse(HostFuture<T> future, Refusal refusal) {
     parts.metrics.requestsRefused.incrementAndGet();
     future.completeExceptionally(new RefusedException(refusal));
     return future;
   }
 
-  private Refusal refusal(Refusal.Reason reason) {
-    return new Refusal(reason, loop.status().leader());
+  private long leader() {
+    return loop.status().leader();
   }
 
   /**
    * A recent picture of the node: at most one turn of the loop old, but for a leader's view of its
    * peers, which is brought up to date when somebody asks, and so may be that of the last question.
+   * A node that has stopped or failed is a follower without a leader.
    */
   public Status status() {
     return loop.status();
@@ -277,9 +315,34 @@ public final class RaftNode<R> implements AutoCloseable {
    * requests are refused, every future ends, transport and log engine are closed. Waits for it,
    * unless called from a future's callback. A node that was got from {@link RaftHost#group} begins
    * to stop its whole host, and does not wait.
+   *
+   * <p>Waits for an election timeout plus 10 seconds; see {@link #close(Duration)} for what happens
+   * then.
    */
   @Override
   public void close() {
-    close.run();
+    if (threads == null) {
+      parts.shutdown.request();
+    } else {
+      threads.close();
+    }
+  }
+
+  /**
+   * As {@link #close()}, with a time limit of the caller's. If the state machine, a callback or the
+   * disk still holds a thread by then, the node logs that thread's stack, fails all open futures
+   * and {@link #terminated}, and closes the transport and the log anyway, which takes up to 4
+   * seconds more. The thread is not interrupted, and is given no further commands.
+   *
+   * @param timeout how long to wait for an orderly stop
+   * @return whether the node has stopped and no longer uses the state machine; false also if this
+   *     call did not wait
+   */
+  public boolean close(Duration timeout) {
+    if (threads == null) {
+      parts.shutdown.request();
+      return false;
+    }
+    return threads.close(timeout);
   }
 }

@@ -135,7 +135,8 @@ public final class RaftNodeBuilder<R> {
   }
 
   /**
-   * Starts the node, with threads of its own.
+   * Starts the node, with threads of its own. Whatever it throws, errors included, its threads have
+   * ended and the transport and the log are closed.
    *
    * @throws IllegalArgumentException if something is missing, or belongs to another member, or a
    *     first member was named with an address at which nobody could listen
@@ -160,7 +161,7 @@ public final class RaftNodeBuilder<R> {
               : GroupStart.join(asked::contacts);
       RaftNode<R> node = host.add(group, stateMachine, origin);
       return start(host, node);
-    } catch (IOException | RuntimeException e) {
+    } catch (Throwable e) {
       closeAll(e);
       throw e;
     }
@@ -171,7 +172,7 @@ public final class RaftNodeBuilder<R> {
     try {
       host.start();
       return node.on(threads);
-    } catch (IOException | RuntimeException e) {
+    } catch (Throwable e) {
       threads.close();
       throw e;
     }
@@ -224,16 +225,17 @@ public final class RaftNodeBuilder<R> {
    * What was handed in is this node's to close, also if it never came to be. Closing twice harms
    * nothing.
    */
-  private void closeAll(Exception reason) {
-    try {
-      if (transport != null) {
-        transport.close();
+  private void closeAll(Throwable reason) {
+    for (AutoCloseable resource : new AutoCloseable[] {transport, storage}) {
+      try {
+        if (resource != null) {
+          resource.close();
+        }
+      } catch (Throwable e) {
+        if (e != reason) {
+          reason.addSuppressed(e);
+        }
       }
-      if (storage != null) {
-        storage.close();
-      }
-    } catch (IOException | RuntimeException e) {
-      reason.addSuppressed(e);
     }
   }
 }

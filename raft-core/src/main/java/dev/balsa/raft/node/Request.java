@@ -27,6 +27,10 @@ abstract class Request<G extends GroupLoop<?>, T> extends Task {
     return group;
   }
 
+  final CompletableFuture<T> future() {
+    return future;
+  }
+
   /** With how many bytes it was let in. */
   long bytes() {
     return 0;

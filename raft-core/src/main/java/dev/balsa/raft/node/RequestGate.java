@@ -70,6 +70,11 @@ final class RequestGate {
     }
   }
 
+  /** How many bytes are inside. */
+  long bytes() {
+    return bytes.get();
+  }
+
   /** How many are inside. */
   int count() {
     return count.get();

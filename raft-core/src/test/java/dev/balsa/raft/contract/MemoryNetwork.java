@@ -25,6 +25,7 @@ public final class MemoryNetwork {
   private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
   private final Map<String, MemoryTransport> bound = new HashMap<>();
   private final Set<Link> cut = new HashSet<>();
+  private final Set<Link> silent = new HashSet<>();
   private final Map<Link, Long> bursts = new HashMap<>();
   private boolean delivering;
 
@@ -52,14 +53,25 @@ public final class MemoryNetwork {
     cut.add(new Link(from, to));
   }
 
+  /** As {@link #cut}, but the sender's transport does not notice, as with a firewall. */
+  public synchronized void dropSilently(long from, long to) {
+    silent.add(new Link(from, to));
+  }
+
+  synchronized boolean dropsSilently(long from, long to) {
+    return silent.contains(new Link(from, to));
+  }
+
   /** Undoes {@link #cut}. */
   public synchronized void heal(long from, long to) {
     cut.remove(new Link(from, to));
+    silent.remove(new Link(from, to));
   }
 
   /** Undoes every {@link #cut}. */
   public synchronized void healAll() {
     cut.clear();
+    silent.clear();
   }
 
   synchronized boolean isCut(long from, long to) {

@@ -148,7 +148,7 @@ public final class MemoryTransport implements Transport {
 
   private void deliver(long group, Message message) {
     Peer peer = peer(message.to());
-    if (closed || peer == null) {
+    if (closed || peer == null || network.dropsSilently(self.member().id(), message.to())) {
       return;
     }
     MemoryTransport there = connect(peer, message.route().to());

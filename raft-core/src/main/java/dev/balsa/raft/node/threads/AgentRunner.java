@@ -24,6 +24,7 @@ final class AgentRunner implements Runner, Runnable {
   private final Agent agent;
   private final NanoClock clock;
   private final Thread thread;
+  private final Activity activity;
 
   /** Whoever brings work must wake the thread. Written before the last look for work. */
   private volatile boolean isSleeping;
@@ -39,6 +40,8 @@ final class AgentRunner implements Runner, Runnable {
     this.agent = agent;
     this.clock = clock;
     this.thread = new Thread(this, name);
+    this.activity = new Activity(agent);
+    activity.pinTo(thread);
     agent.onWork(this::wake);
   }
 
@@ -59,9 +62,14 @@ final class AgentRunner implements Runner, Runnable {
   }
 
   @Override
+  public Activity activity() {
+    return activity;
+  }
+
+  @Override
   public void awaitEnd() {
     try {
-      thread.join();
+      thread.join(END_WAIT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -77,7 +85,7 @@ final class AgentRunner implements Runner, Runnable {
   @Override
   public void run() {
     while (!isStopped) {
-      if (agent.doWork() == 0 && !comesSoon()) {
+      if (activity.doWork() == 0 && !comesSoon()) {
         sleep();
       }
     }
@@ -97,7 +105,7 @@ final class AgentRunner implements Runner, Runnable {
     for (int i = 0; i < YIELDS && !isDone && !isLate; i++) {
       Thread.yield();
       isLate = clock.nanoTime() - start > WAKE_UP_NANOS;
-      isDone = agent.doWork() > 0;
+      isDone = activity.doWork() > 0;
     }
     sleepsInARow = isDone && !isLate ? 0 : Math.min(MAX_SLEEPS_IN_A_ROW, 2 * sleepsInARow + 1);
     sleepsLeft = sleepsInARow;
@@ -107,7 +115,7 @@ final class AgentRunner implements Runner, Runnable {
   private void sleep() {
     isSleeping = true;
     // Work that came before the flag was up found nobody to wake: look once more.
-    if (agent.doWork() == 0 && !isStopped) {
+    if (activity.doWork() == 0 && !isStopped) {
       long due = agent.dueNanos();
       long nanos = due == Long.MAX_VALUE ? due : due - clock.nanoTime();
       // Whoever brought work since has lowered the flag and woken this thread. If the agent waited

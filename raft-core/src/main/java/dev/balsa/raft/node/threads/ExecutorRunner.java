@@ -8,6 +8,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -25,8 +26,9 @@ final class ExecutorRunner implements Runner {
 
   private volatile boolean isStopped;
 
-  /** The executor's, known from the first turn on. */
-  private volatile Thread thread;
+  private final Activity activity;
+
+  private volatile boolean wasRejected;
 
   // The executor's thread's alone.
   private Future<?> alarm;
@@ -34,6 +36,7 @@ final class ExecutorRunner implements Runner {
 
   /** The executor has one thread, and outlives the agent. */
   ExecutorRunner(Agent agent, NanoClock clock, ScheduledExecutorService executor) {
+    this.activity = new Activity(agent);
     this.agent = agent;
     this.clock = clock;
     this.executor = executor;
@@ -42,7 +45,9 @@ final class ExecutorRunner implements Runner {
 
   @Override
   public void start() {
-    wake();
+    // Not by wake(): an executor that is shut down already fails the start.
+    isTurnDue.set(true);
+    executor.execute(this::turn);
   }
 
   @Override
@@ -52,15 +57,25 @@ final class ExecutorRunner implements Runner {
 
   @Override
   public boolean isCurrentThread() {
-    return Thread.currentThread() == thread;
+    return Thread.currentThread() == activity.thread();
+  }
+
+  @Override
+  public boolean isAbandoned() {
+    return wasRejected || executor.isShutdown();
+  }
+
+  @Override
+  public Activity activity() {
+    return activity;
   }
 
   @Override
   public void awaitEnd() {
     try {
-      executor.submit(() -> {}).get();
-    } catch (RejectedExecutionException | ExecutionException e) {
-      // It has ended.
+      executor.submit(() -> {}).get(END_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
+      // It has ended, or is busy with other work; either way the agent is not run again.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -68,19 +83,23 @@ final class ExecutorRunner implements Runner {
 
   private void wake() {
     if (!isStopped && !isTurnDue.get() && isTurnDue.compareAndSet(false, true)) {
-      executor.execute(this::turn);
+      try {
+        executor.execute(this::turn);
+      } catch (RejectedExecutionException e) {
+        wasRejected = true;
+      }
     }
   }
 
   private void turn() {
     // Before the agent looks for work: what comes later than its look needs another turn.
     isTurnDue.set(false);
-    if (thread == null) {
-      thread = Thread.currentThread();
+    if (activity.thread() == null) {
+      activity.pinTo(Thread.currentThread());
     }
     if (isStopped) {
       cancelAlarm();
-    } else if (agent.doWork() > 0) {
+    } else if (activity.doWork() > 0) {
       // There may be more. Others get their turn first: they may bring it, or send what was made.
       wake();
     } else {
@@ -97,7 +116,11 @@ final class ExecutorRunner implements Runner {
     cancelAlarm();
     alarmNanos = due;
     long delay = Math.max(0, due - clock.nanoTime());
-    alarm = executor.schedule(this::onAlarm, delay, TimeUnit.NANOSECONDS);
+    try {
+      alarm = executor.schedule(this::onAlarm, delay, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      wasRejected = true;
+    }
   }
 
   private void onAlarm() {

@@ -3,24 +3,40 @@ package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
- * Turns the agents of a host, each on a thread of its own.
+ * Turns the agents of a host, each on a thread of its own. One more thread watches them: it logs
+ * the stack of an agent that has been in one call for 5 seconds (or for the request timeout, if
+ * that is shorter), and bounds the time that {@link #close} takes.
  *
  * <p><b>Threads.</b> Safe for use by any thread.
  */
 public final class HostThreads implements AutoCloseable {
+  /** How long {@link #close()} waits beyond the election timeout that a leader may need. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final Duration MAX_CLOSE_TIMEOUT = Duration.ofDays(365);
+
+  /** How long {@link RaftHost#abort} may take, unless a callback blocks it. */
+  private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(4);
+
   private final RaftHost host;
   private final String name;
   private final List<Runner> runners;
+  private final Watchdog watchdog;
 
-  private HostThreads(RaftHost host, String name, List<Runner> runners) {
+  private HostThreads(RaftHost host, String name, List<Runner> runners, Watchdog watchdog) {
+    this.watchdog = watchdog;
     this.host = host;
     this.name = name;
     this.runners = runners;
@@ -49,6 +65,7 @@ public final class HostThreads implements AutoCloseable {
    *     a message costs no hand-over between threads; null for a thread of its own
    */
   public static HostThreads start(RaftHost host, String name, ScheduledExecutorService loop) {
+    Watchdog watchdog = new Watchdog(host, name + "-watchdog");
     List<Runner> runners = new ArrayList<>();
     for (Agent agent : host.agents()) {
       boolean isOnLoop = loop != null && runners.isEmpty();
@@ -57,10 +74,22 @@ public final class HostThreads implements AutoCloseable {
               ? new ExecutorRunner(agent, clock(), loop)
               : new AgentRunner(agent, clock(), name + "-" + agent.name()));
     }
-    HostThreads threads = new HostThreads(host, name, List.copyOf(runners));
-    host.terminated().whenComplete((done, cause) -> runners.forEach(Runner::stop));
-    runners.forEach(Runner::start);
+    HostThreads threads = new HostThreads(host, name, List.copyOf(runners), watchdog);
+    host.terminated().whenComplete((done, cause) -> threads.stop());
+    try {
+      runners.forEach(Runner::start);
+      watchdog.start(runners);
+    } catch (Throwable e) {
+      // Those that have started would keep the JVM from exiting.
+      threads.stop();
+      throw e;
+    }
     return threads;
+  }
+
+  private void stop() {
+    runners.forEach(Runner::stop);
+    watchdog.stop();
   }
 
   /**
@@ -75,21 +104,58 @@ public final class HostThreads implements AutoCloseable {
   /**
    * Shuts the host down and waits until it has terminated and the threads have ended; from one of
    * these threads itself it does not wait. Throws nothing if the host had failed: {@link
-   * RaftHost#terminated} tells.
+   * RaftHost#terminated} tells. The same as {@link #close(Duration)} with an election timeout plus
+   * 10 seconds.
    */
   @Override
   public void close() {
+    NodeOptions options = host.options();
+    close(options.tick().multipliedBy(options.electionTicks()).plus(CLOSE_TIMEOUT));
+  }
+
+  /**
+   * As {@link #close()}, with a time limit of the caller's. A host that has not stopped by then is
+   * {@linkplain RaftHost#abort aborted}, which takes up to 4 seconds more. The stack of each thread
+   * that is still busy is logged; the thread is not interrupted.
+   *
+   * @param timeout how long to wait for an orderly stop
+   * @return whether the host has stopped and no longer uses any state machine; false also if this
+   *     call did not wait
+   */
+  public boolean close(Duration timeout) {
+    Duration limit = timeout.isNegative() ? Duration.ZERO : timeout;
+    limit = limit.compareTo(MAX_CLOSE_TIMEOUT) > 0 ? MAX_CLOSE_TIMEOUT : limit;
+    long deadline = System.nanoTime() + limit.plus(ABORT_TIMEOUT).toNanos();
     host.shutdown();
-    for (Runner runner : runners) {
-      if (runner.isCurrentThread()) {
-        return;
-      }
+    watchdog.abortAfter(limit, "close() gave up after " + limit.toMillis() + " ms");
+    if (watchdog.isCurrentThread() || runners.stream().anyMatch(Runner::isCurrentThread)) {
+      return false;
     }
-    try {
-      host.terminated().join();
-    } catch (CompletionException e) {
-      // Told by the host, to whoever asked.
+    boolean hasTerminated = awaitTermination(deadline);
+    watchdog.awaitEnd(deadline - System.nanoTime());
+    if (!hasTerminated || watchdog.hasAborted()) {
+      return false;
     }
     runners.forEach(Runner::awaitEnd);
+    return true;
+  }
+
+  /** Not interruptible, so that an interrupted thread still closes the host whole. */
+  private boolean awaitTermination(long deadline) {
+    CompletableFuture<Void> terminated = host.terminated();
+    boolean wasInterrupted = false;
+    while (!terminated.isDone() && deadline - System.nanoTime() > 0) {
+      try {
+        terminated.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      } catch (ExecutionException | TimeoutException e) {
+        // Told by the host, to whoever asked.
+      }
+    }
+    if (wasInterrupted) {
+      Thread.currentThread().interrupt();
+    }
+    return terminated.isDone();
   }
 }

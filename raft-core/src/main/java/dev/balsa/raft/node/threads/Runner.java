@@ -3,6 +3,9 @@ package dev.balsa.raft.node.threads;
 
 /** Whoever turns an agent. */
 interface Runner {
+  /** A stopped agent has nothing left to do, unless a callback of the user's blocks it. */
+  long END_WAIT_MILLIS = 2_000;
+
   void start();
 
   /** Turns it no more, but for a turn that has begun. */
@@ -11,6 +14,17 @@ interface Runner {
   /** Whether the agent is turned by the calling thread, which then must not wait for it. */
   boolean isCurrentThread();
 
-  /** Waits until it is turned no more, unless interrupted. To be called after {@link #stop}. */
+  /**
+   * Waits until it is turned no more, unless interrupted, for {@link #END_WAIT_MILLIS} at most. To
+   * be called after {@link #stop}.
+   */
   void awaitEnd();
+
+  /** Whether the agent will not be run again although it was not stopped. */
+  default boolean isAbandoned() {
+    return false;
+  }
+
+  /** What the watchdog sees of it. */
+  Activity activity();
 }

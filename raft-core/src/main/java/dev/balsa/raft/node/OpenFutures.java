@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node;
+
+import dev.balsa.raft.model.Refusal;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The futures of the requests that one loop has taken. When the host is aborted they have to be
+ * failed from outside, because the requests themselves are in the hands of a stuck thread.
+ *
+ * <p><b>Threads.</b> The loop's, but for {@link #abort}. The lock is uncontended otherwise.
+ */
+@NullMarked
+final class OpenFutures {
+  private static final int MIN_SWEEP_SIZE = 64;
+
+  private final ArrayDeque<CompletableFuture<?>> reads = new ArrayDeque<>();
+  private final ArrayDeque<CompletableFuture<?>> writes = new ArrayDeque<>();
+  private int sweepSize = MIN_SWEEP_SIZE;
+
+  /** Adds the requests that are linked from {@code first} on. */
+  synchronized void addAll(Task first) {
+    for (Task task = first; task != null; task = task.next) {
+      (task instanceof Read ? reads : writes).add(((Request<?, ?>) task).future());
+    }
+  }
+
+  /** Forgets finished futures, in amortized constant time for each. */
+  synchronized void dropFinished() {
+    dropFinishedHead(reads);
+    dropFinishedHead(writes);
+    if (reads.size() + writes.size() >= sweepSize) {
+      // Those that finished behind a slow one.
+      reads.removeIf(CompletableFuture::isDone);
+      writes.removeIf(CompletableFuture::isDone);
+      sweepSize = Math.max(MIN_SWEEP_SIZE, 2 * (reads.size() + writes.size()));
+    }
+  }
+
+  private static void dropFinishedHead(ArrayDeque<CompletableFuture<?>> futures) {
+    while (!futures.isEmpty() && futures.element().isDone()) {
+      futures.remove();
+    }
+  }
+
+  /** Fails all that are unfinished. */
+  void abort() {
+    List<CompletableFuture<?>> openReads;
+    List<CompletableFuture<?>> openWrites;
+    synchronized (this) {
+      openReads = List.copyOf(reads);
+      openWrites = List.copyOf(writes);
+    }
+    RaftException refused = new RefusedException(new Refusal(Refusal.Reason.STOPPED, 0));
+    RaftException unknown = new OutcomeUnknownException("the node was stopped while it was stuck");
+    openReads.forEach(future -> future.completeExceptionally(refused));
+    openWrites.forEach(future -> future.completeExceptionally(unknown));
+  }
+}

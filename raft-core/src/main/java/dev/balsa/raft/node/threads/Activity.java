@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.threads;
+
+import dev.balsa.raft.node.Agent;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs an agent's duty cycle and lets another thread see whether it makes progress.
+ *
+ * <p><b>Threads.</b> {@link #doWork} is for the agent's thread, the rest for any.
+ */
+@NullMarked
+final class Activity {
+  private final Agent agent;
+
+  /** Incremented before and after each call, so it is odd during one. */
+  private final AtomicLong progress = new AtomicLong();
+
+  private volatile @Nullable Thread thread;
+
+  Activity(Agent agent) {
+    this.agent = agent;
+  }
+
+  void pinTo(Thread owner) {
+    thread = owner;
+    agent.pinTo(owner);
+  }
+
+  int doWork() {
+    long before = progress.getPlain();
+    progress.setOpaque(before + 1);
+    int work = agent.doWork();
+    progress.setOpaque(before + 2);
+    return work;
+  }
+
+  String agentName() {
+    return agent.name();
+  }
+
+  /** Null until an executor has run the agent once. */
+  @Nullable Thread thread() {
+    return thread;
+  }
+
+  /** A number that identifies the call of {@link #doWork} in progress; 0 if there is none. */
+  long currentCall() {
+    long now = progress.getOpaque();
+    return (now & 1) == 0 ? 0 : now;
+  }
+}
