@@ -219,7 +219,9 @@ final class Replicator {
   /** The peer lives: what it has not acknowledged may be lost. */
   void onHeartbeatResponse(Progress peer) {
     peer.onHeartbeatAnswered();
-    if (peer.state() == ProgressState.REPLICATE && peer.match() < peer.next() - 1) {
+    // A fetch for a full peer may stay open until it has disk space, and blocks its probes.
+    boolean isBlocked = peer.isStorageFull() && peer.isFetching();
+    if ((peer.state() == ProgressState.REPLICATE || isBlocked) && peer.match() < peer.next() - 1) {
       // If the last append got lost, nothing else would ever show it: ask for the end of it,
       // however full the window. The answer frees the window or begins a probe; to send another
       // append instead, as if the oldest had arrived, would pile up on a peer that is only slow.
@@ -273,8 +275,8 @@ final class Replicator {
    * and commands are not sent to it again.
    */
   void onStorageFull(Progress peer, boolean full) {
-    if (full && !peer.isStorageFull() && peer.state() != ProgressState.SNAPSHOT) {
-      peer.seekFrom(raft.log().lastIndex() + 1);
+    if (full && !peer.isStorageFull()) {
+      peer.onBecameFull(raft.log().lastIndex());
     }
     peer.onStorageFull(full);
   }

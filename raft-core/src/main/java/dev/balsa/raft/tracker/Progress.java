@@ -43,6 +43,12 @@ public final class Progress {
   /** The peer takes no commands: its disk has no room. */
   private boolean storageFull;
 
+  /**
+   * While the peer's disk is full: the highest index that it may hold. 0 otherwise. A full peer is
+   * not sent commands again, so only a probe at this index can reveal a lost acknowledgement.
+   */
+  private long mayHold;
+
   /** The peer asks for a snapshot at or above this index; 0 if for none. */
   private long snapshotWanted;
 
@@ -76,6 +82,7 @@ public final class Progress {
     this.pendingSnapshot = other.pendingSnapshot;
     this.offeredAt = other.offeredAt;
     this.storageFull = other.storageFull;
+    this.mayHold = other.mayHold;
     this.snapshotWanted = other.snapshotWanted;
     this.sentCommit = other.sentCommit;
     this.lastContact = other.lastContact;
@@ -108,6 +115,7 @@ public final class Progress {
       sink.putAge(now, offeredAt, electionTicks);
     }
     sink.put(storageFull);
+    sink.put(mayHold);
     sink.put(snapshotWanted);
     sink.put(sentCommit);
     sink.putAge(now, lastContact, electionTicks);
@@ -242,6 +250,9 @@ public final class Progress {
    * @param bytes of its entries
    */
   public void onAppendSent(long lastIndex, long bytes) {
+    if (storageFull) {
+      mayHold = Math.max(mayHold, lastIndex);
+    }
     if (state == ProgressState.PROBE) {
       probeSent = true;
       probes++;
@@ -279,6 +290,9 @@ public final class Progress {
     if (state == ProgressState.SNAPSHOT || rejected <= match) {
       return false;
     }
+    if (rejected == mayHold) {
+      mayHold = Math.min(rejected - 1, retryAfter);
+    }
     if (state == ProgressState.REPLICATE) {
       becomeProbe();
       return true;
@@ -295,6 +309,11 @@ public final class Progress {
   /** The peer answered a heartbeat: it lives, so a probe sent before may be given up as lost. */
   public void onHeartbeatAnswered() {
     probeSent = false;
+    if (mayHold >= next && state != ProgressState.SNAPSHOT) {
+      // A late acknowledgement or a broken connection moved next back before a full peer had
+      // confirmed or rejected these entries. A commit may be waiting for them.
+      seekFrom(mayHold + 1);
+    }
   }
 
   /** The peer said whether its disk has room: from now on it is sent more, or less. */
@@ -303,6 +322,17 @@ public final class Progress {
       fetching = false;
     }
     storageFull = full;
+    if (!full) {
+      mayHold = 0;
+    }
+  }
+
+  /** The peer's disk has become full, and it may hold any entry up to {@code lastIndex}. */
+  public void onBecameFull(long lastIndex) {
+    mayHold = lastIndex;
+    if (state != ProgressState.SNAPSHOT) {
+      seekFrom(lastIndex + 1);
+    }
   }
 
   /** The peer said whether its state machine is to be restored, and from which index on. */
