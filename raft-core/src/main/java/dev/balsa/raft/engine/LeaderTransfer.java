@@ -29,6 +29,9 @@ final class LeaderTransfer {
 
   private boolean timeoutNowSent;
 
+  /** A target that this one replaced was sent TimeoutNow, and may be campaigning. */
+  private boolean isReplacedTargetCampaigning;
+
   LeaderTransfer(Raft raft, Replicator replicator) {
     this.raft = raft;
     this.replicator = replicator;
@@ -45,6 +48,7 @@ final class LeaderTransfer {
     copy.deadline = deadline;
     copy.restUntil = restUntil;
     copy.timeoutNowSent = timeoutNowSent;
+    copy.isReplacedTargetCampaigning = isReplacedTargetCampaigning;
     return copy;
   }
 
@@ -54,6 +58,7 @@ final class LeaderTransfer {
     if (target != 0) {
       sink.putDelay(raft.now(), deadline);
       sink.put(timeoutNowSent);
+      sink.put(isReplacedTargetCampaigning);
     }
   }
 
@@ -61,9 +66,9 @@ final class LeaderTransfer {
     return target != 0;
   }
 
-  /** Whether the target has been told to campaign, with the log as it was then. */
+  /** Whether a target has been told to campaign, with the log as it was then. */
   boolean isDecided() {
-    return target != 0 && timeoutNowSent;
+    return target != 0 && (timeoutNowSent || isReplacedTargetCampaigning);
   }
 
   long target() {
@@ -72,11 +77,17 @@ final class LeaderTransfer {
 
   /** Begins to hand over to {@code wanted}, 0 for whoever is furthest. Null if begun. */
   Refusal begin(long wanted) {
+    if (wanted == 0 && target != 0 && timeoutNowSent) {
+      // A second candidate in the same term would split the vote. A leader gets here by itself when
+      // its own removal commits during a transfer.
+      return null;
+    }
     long chosen = wanted == 0 ? furthestPeer(peer -> true) : wanted;
     if (chosen == raft.self().id() || !isElectable(chosen)) {
       return raft.refusal(Refusal.Reason.NOT_A_MEMBER);
     }
     if (target != chosen) {
+      isReplacedTargetCampaigning = isDecided();
       target = chosen;
       deadline = raft.now() + raft.config().electionTicks();
       timeoutNowSent = false;
@@ -121,8 +132,12 @@ final class LeaderTransfer {
     return best == null ? 0 : best.id();
   }
 
-  private static boolean isFurther(Progress peer, Progress than) {
-    return isFit(peer) == isFit(than) ? peer.match() > than.match() : isFit(peer);
+  /** The current target wins a tie. */
+  private boolean isFurther(Progress peer, Progress than) {
+    if (isFit(peer) != isFit(than)) {
+      return isFit(peer);
+    }
+    return peer.match() == than.match() ? peer.id() == target : peer.match() > than.match();
   }
 
   /** One that could take no commands, or answer none, is the last choice. */
