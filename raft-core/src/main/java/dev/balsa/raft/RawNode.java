@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft;
 
+import dev.balsa.raft.engine.Payloads;
 import dev.balsa.raft.engine.Raft;
 import dev.balsa.raft.engine.Readies;
 import dev.balsa.raft.log.RaftLog;
@@ -25,6 +26,10 @@ import java.util.List;
 /**
  * One member of one Raft group, without threads, clocks or IO: inputs are methods, and every effect
  * is a value in {@link Ready}.
+ *
+ * <p><b>Arrays.</b> Payloads are copied on their way in and out, so no array that the caller passes
+ * or receives can change the log. The methods named {@code NoCopy} skip that copy: their arrays are
+ * shared with the log and must never be modified.
  *
  * <p><b>Threads.</b> None of its own; all methods are to be called by one thread at a time.
  */
@@ -51,8 +56,8 @@ public final class RawNode {
    * @param trace null for nobody, which costs nothing
    */
   public RawNode(RaftConfig config, RecoveredLog log, long applied, TraceSink trace) {
-    this.trace = trace;
-    this.raft = new Raft(config, log.orOutsider(), applied, trace);
+    this.trace = trace == null ? null : event -> trace.on(Payloads.copy(event));
+    this.raft = new Raft(config, log.orOutsider(), applied, this.trace);
     this.readies = new Readies(raft);
   }
 
@@ -122,8 +127,16 @@ public final class RawNode {
     return raft.ticksUntilDue();
   }
 
-  /** A message of a peer. Never throws, whatever it says. */
+  /** A message of a peer. Never throws, whatever it says. Its payloads are copied. */
   public void step(Message message) {
+    stepNoCopy(Payloads.copy(message));
+  }
+
+  /**
+   * Like {@link #step}, but the message's payloads become those of the log entries. The caller must
+   * never modify them again.
+   */
+  public void stepNoCopy(Message message) {
     if (trace != null) {
       trace.on(new TraceEvent.Received(message));
     }
@@ -138,7 +151,7 @@ public final class RawNode {
    * @param commands at least one
    */
   public ProposeResult propose(List<byte[]> commands) {
-    return proposeNoCopy(copyOf(commands));
+    return proposeNoCopy(Payloads.copyCommands(commands));
   }
 
   /**
@@ -198,7 +211,7 @@ public final class RawNode {
    * @return null if sent, else why not
    */
   public Refusal forward(RequestId first, List<byte[]> commands) {
-    return forwardNoCopy(first, copyOf(commands));
+    return forwardNoCopy(first, Payloads.copyCommands(commands));
   }
 
   /**
@@ -214,14 +227,6 @@ public final class RawNode {
       trace.on(new TraceEvent.Forwarded(first, commands.size(), refusal));
     }
     return refusal;
-  }
-
-  private static List<byte[]> copyOf(List<byte[]> commands) {
-    byte[][] copies = commands.toArray(new byte[0][]);
-    for (int i = 0; i < copies.length; i++) {
-      copies[i] = copies[i].clone();
-    }
-    return List.of(copies);
   }
 
   /**
@@ -307,7 +312,8 @@ public final class RawNode {
    */
   public void setEntryCacheBytes(long maxBytes) {
     if (maxBytes < 0) {
-      throw new IllegalArgumentException("entryCacheBytes is at least 0");
+      throw new IllegalArgumentException(
+          "entryCacheBytes must be at least 0 (entryCacheBytes=" + maxBytes + ")");
     }
     raft.wake();
     raft.log().limitCache(maxBytes);
@@ -346,8 +352,18 @@ public final class RawNode {
     return readies.hasReady();
   }
 
-  /** Everything to be done now. May be called again before the last one is persisted or applied. */
+  /**
+   * Everything to be done now. May be called again before the last one is persisted or applied. The
+   * payloads of its entries and messages are copies that belong to the caller.
+   */
   public Ready ready() {
+    return Payloads.copy(readyNoCopy());
+  }
+
+  /**
+   * Like {@link #ready}, but the payloads are those of the log. The caller must never modify them.
+   */
+  public Ready readyNoCopy() {
     return readies.next();
   }
 
@@ -363,13 +379,13 @@ public final class RawNode {
     readies.onApplied(index);
   }
 
-  /** The answer to a {@link FetchRequest}: entries from the start of its range on. */
+  /** The answer to a {@link FetchRequest}: entries from the start of its range on, copied here. */
   public void onFetched(FetchRequest request, List<Entry> entries) {
     if (trace != null) {
       trace.on(new TraceEvent.Fetched(request, entries.size()));
     }
     raft.wake();
-    readies.onFetched(request, entries);
+    readies.onFetched(request, Payloads.copyEntries(entries));
   }
 
   /** The snapshot asked for is durable here as a file. */

@@ -11,6 +11,12 @@ import java.util.zip.CRC32C;
  * <p>The checksum is made once, where the entry is proposed, and travels with it to every disk and
  * every member, so that damage anywhere on the way is seen by whoever reads the entry next.
  *
+ * <p>An entry shares its payload: neither the constructor nor {@link #data()} copies it. The code
+ * that creates an entry gives up the array, and code that receives one must treat it as read-only.
+ * A {@code Transport} or {@code LogEngine} receives the log's own entries, and may keep them or
+ * pass them to another member in the same JVM; to change a payload, as for encryption, it must copy
+ * it.
+ *
  * @param id term and index
  * @param type what the data means
  * @param data the payload; never null, and never changed by anyone after it was handed over

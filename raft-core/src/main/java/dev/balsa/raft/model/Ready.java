@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Everything the host has to do now: the one output of the core. Numbered from 1 without gaps, and
- * immutable.
+ * immutable, except for the payload arrays: those of {@code RawNode.ready()} are the caller's own
+ * copies, those of {@code RawNode.readyNoCopy()} belong to the log and must not be modified.
  *
  * <p>The host
  *
