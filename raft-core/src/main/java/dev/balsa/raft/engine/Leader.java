@@ -188,20 +188,24 @@ final class Leader implements Role {
     if (transfer.isUnderWay() || isLeaving()) {
       return ProposeResult.refused(raft.refusal(Refusal.Reason.TRANSFERRING));
     }
-    if (raft.isStorageFull() || !replicator.hasRoom()) {
-      return ProposeResult.refused(raft.refusal(Refusal.Reason.STORAGE_FULL));
+    if (raft.isStorageFull()) {
+      return ProposeResult.refused(LimitRefusals.leaderDiskFull(raft));
+    }
+    if (!replicator.hasRoom()) {
+      return ProposeResult.refused(LimitRefusals.quorumDisksFull(raft, replicator.peers()));
     }
     long bytes = 0;
     for (int i = 0; i < commands.size(); i++) {
       if (commands.get(i).length > raft.config().maxCommandBytes()) {
         // Another member may allow more than this one, whose log or messages could not take it.
-        return ProposeResult.refused(raft.refusal(Refusal.Reason.TOO_LARGE));
+        return ProposeResult.refused(LimitRefusals.tooLarge(raft, commands.get(i).length));
       }
       bytes += Entry.OVERHEAD_BYTES + commands.get(i).length;
     }
     if (uncommitted.count() > 0
         && uncommitted.bytes() + bytes > raft.config().maxUncommittedBytes()) {
-      return ProposeResult.refused(raft.refusal(Refusal.Reason.TOO_MANY_UNCOMMITTED));
+      return ProposeResult.refused(
+          LimitRefusals.tooManyUncommitted(raft, uncommitted.bytes(), bytes));
     }
     EntryId first = nextId();
     for (int i = 0; i < commands.size(); i++) {

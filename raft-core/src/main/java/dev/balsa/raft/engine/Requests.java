@@ -94,11 +94,11 @@ public final class Requests {
       return raft.refusal(Refusal.Reason.RESTORING);
     }
     if (reads.isFull()) {
-      return raft.refusal(Refusal.Reason.OVERLOADED);
+      return LimitRefusals.tooManyReads(raft, LocalReads.MAX_PENDING);
     }
     if (raft.role() instanceof Leader leading) {
       if (!leading.reads().maybeAdd(request)) {
-        return raft.refusal(Refusal.Reason.OVERLOADED);
+        return LimitRefusals.tooManyReads(raft, ReadIndexQueue.MAX_WAITING);
       }
     } else if (raft.leader() == 0) {
       return raft.refusal(Refusal.Reason.NO_LEADER);
@@ -149,7 +149,7 @@ public final class Requests {
     if (!(raft.role() instanceof Leader leading)) {
       refusal = raft.refusal(Refusal.Reason.NOT_LEADER);
     } else if (!leading.reads().maybeAdd(message, leading.hasCommittedInTerm())) {
-      refusal = raft.refusal(Refusal.Reason.OVERLOADED);
+      refusal = LimitRefusals.tooManyReads(raft, ReadIndexQueue.MAX_WAITING);
     }
     if (refusal != null) {
       raft.out().send(new ReadIndexResponse(replyTo, raft.term(), message.request(), 0, refusal));

@@ -51,17 +51,24 @@ public record RaftConfig(
     long entryCacheBytes) {
   public RaftConfig {
     Objects.requireNonNull(self, "self");
-    require(bootEpoch >= 1, "bootEpoch is at least 1");
-    require(heartbeatTicks >= 1, "heartbeatTicks is at least 1");
-    require(electionTicks >= 2 * heartbeatTicks, "electionTicks is at least 2 x heartbeatTicks");
-    require(diskStallTicks >= 0, "diskStallTicks is at least 0");
-    require(maxCommandBytes >= 1, "maxCommandBytes is at least 1");
-    require(maxBytesPerAppend >= 1, "maxBytesPerAppend is at least 1");
+    requireAtLeast("bootEpoch", bootEpoch, 1);
+    requireAtLeast("heartbeatTicks", heartbeatTicks, 1);
+    if (electionTicks < 2L * heartbeatTicks) {
+      throw new IllegalArgumentException(
+          "electionTicks must be at least 2 * heartbeatTicks (electionTicks="
+              + electionTicks
+              + ", heartbeatTicks="
+              + heartbeatTicks
+              + ")");
+    }
+    requireAtLeast("diskStallTicks", diskStallTicks, 0);
+    requireAtLeast("maxCommandBytes", maxCommandBytes, 1);
+    requireAtLeast("maxBytesPerAppend", maxBytesPerAppend, 1);
     requireInflightLimits(maxInflightAppends, maxInflightBytes);
-    require(maxUncommittedBytes >= 1, "maxUncommittedBytes is at least 1");
-    require(maxBytesPerApply >= 1, "maxBytesPerApply is at least 1");
-    require(maxUnappliedBytes >= 1, "maxUnappliedBytes is at least 1");
-    require(entryCacheBytes >= 0, "entryCacheBytes is at least 0");
+    requireAtLeast("maxUncommittedBytes", maxUncommittedBytes, 1);
+    requireAtLeast("maxBytesPerApply", maxBytesPerApply, 1);
+    requireAtLeast("maxUnappliedBytes", maxUnappliedBytes, 1);
+    requireAtLeast("entryCacheBytes", entryCacheBytes, 0);
   }
 
   /**
@@ -70,13 +77,14 @@ public record RaftConfig(
    * @throws IllegalArgumentException naming the rule that one of them breaks
    */
   public static void requireInflightLimits(int maxInflightAppends, long maxInflightBytes) {
-    require(maxInflightAppends >= 1, "maxInflightAppends is at least 1");
-    require(maxInflightBytes >= 1, "maxInflightBytes is at least 1");
+    requireAtLeast("maxInflightAppends", maxInflightAppends, 1);
+    requireAtLeast("maxInflightBytes", maxInflightBytes, 1);
   }
 
-  private static void require(boolean holds, String rule) {
-    if (!holds) {
-      throw new IllegalArgumentException(rule);
+  private static void requireAtLeast(String option, long value, long minimum) {
+    if (value < minimum) {
+      throw new IllegalArgumentException(
+          option + " must be at least " + minimum + " (" + option + "=" + value + ")");
     }
   }
 

@@ -114,9 +114,12 @@ class ModelTest {
   void settingsNameTheRuleThatTheyBreak() {
     RaftConfig.Builder builder = RaftConfig.builder(TestNode.memberId(1));
     assertThatThrownBy(() -> builder.heartbeatTicks(6).electionTicks(11).build())
-        .hasMessageContaining("2 x heartbeatTicks");
+        .hasMessage(
+            "electionTicks must be at least 2 * heartbeatTicks (electionTicks=11, heartbeatTicks=6)");
+    assertThatThrownBy(() -> builder.heartbeatTicks(Integer.MAX_VALUE).build())
+        .hasMessageContaining("heartbeatTicks=2147483647");
     assertThatThrownBy(() -> builder.heartbeatTicks(1).bootEpoch(0).build())
-        .hasMessageContaining("bootEpoch");
+        .hasMessage("bootEpoch must be at least 1 (bootEpoch=0)");
     requireRule("heartbeatTicks", c -> c.heartbeatTicks(0), c -> c.heartbeatTicks(1));
     requireRule("maxCommandBytes", c -> c.maxCommandBytes(0), c -> c.maxCommandBytes(1));
     requireRule("maxBytesPerAppend", c -> c.maxBytesPerAppend(0), c -> c.maxBytesPerAppend(1));
@@ -137,7 +140,7 @@ class ModelTest {
     RaftConfig.Builder broken = breaking.apply(RaftConfig.builder(TestNode.memberId(1)));
     assertThatThrownBy(broken::build)
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining(rule);
+        .hasMessageMatching(rule + " must be at least \\d \\(" + rule + "=-?\\d\\)");
     RaftConfig.Builder kept = keeping.apply(RaftConfig.builder(TestNode.memberId(1)));
     assertThatCode(kept::build).doesNotThrowAnyException();
   }

@@ -107,7 +107,7 @@ class ScriptLanguageTest {
     assertThatThrownBy(() -> compare(with(4, "campaign 1")))
         .hasMessageContaining("story.txt:4: a script starts with 'cluster'");
     assertThatThrownBy(() -> compare(with(4, "cluster 1 election-ticks=1")))
-        .hasMessageContaining("story.txt:4: electionTicks is at least 2 x heartbeatTicks");
+        .hasMessageContaining("story.txt:4: electionTicks must be at least 2 * heartbeatTicks");
   }
 
   @Test
