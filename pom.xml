@@ -60,6 +60,7 @@
     <assertj.version>3.27.7</assertj.version>
     <archunit.version>1.5.0</archunit.version>
     <jazzer.version>0.24.0</jazzer.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jetcd.version>0.8.7</jetcd.version>
 
     <!-- What the build needs -->
@@ -94,7 +95,7 @@
     <skipE2e>false</skipE2e>
     <!--
       Without "exports": it demands "requires transitive" for the JSpecify annotations on public classes, and then every
-      modular application would need JSpecify to compile.
+      modular application would need JSpecify to compile. ExportedApiTest checks what that lint is for.
     -->
     <lint.args>-Xlint:all,-processing,-exports</lint.args>
     <!-- Error Prone's default checks. With -Werror its warnings fail the build too. -->
@@ -202,6 +203,11 @@
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.siom79.japicmp</groupId>
+        <artifactId>japicmp</artifactId>
+        <version>${japicmp.version}</version>
       </dependency>
       <dependency>
         <groupId>org.junit</groupId>

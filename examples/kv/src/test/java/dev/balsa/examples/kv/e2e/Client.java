@@ -38,6 +38,11 @@ final class Client implements AutoCloseable {
             .build();
   }
 
+  /** For calls that have no method here. */
+  ManagedChannel channel() {
+    return channel;
+  }
+
   /** Whether a linearizable read works, now. */
   boolean serves() {
     try {

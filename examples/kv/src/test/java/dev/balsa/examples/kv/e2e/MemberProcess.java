@@ -24,7 +24,7 @@ public final class MemberProcess {
   private final int clientPort;
   private final int peerPort;
   private final Path home;
-  private final List<String> program;
+  private List<String> program;
   private Process process;
 
   MemberProcess(int number, Path home, List<String> program) {
@@ -80,6 +80,11 @@ public final class MemberProcess {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /** Sets the program that the next start runs, on the same ports and data directory. */
+  void use(List<String> program) {
+    this.program = program;
   }
 
   void start(List<String> flags) {

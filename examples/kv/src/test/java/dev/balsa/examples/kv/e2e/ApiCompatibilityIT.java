@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.model.AccessModifier;
+import japicmp.model.JApiBehavior;
+import japicmp.model.JApiChangeStatus;
+import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiParameter;
+import java.io.IOException;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The packages that the release exports are still there, binary and source compatible. */
+@Tag("e2e")
+class ApiCompatibilityIT {
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"raft-core", "raft-storage-wal", "raft-transport-netty", "simulator", "checker"})
+  void exportedPackagesAreCompatible(String artifact) throws IOException {
+    Path released = jar(Build.RELEASED, artifact);
+    Path current = jar(Build.CURRENT, artifact);
+    Set<String> exported = exports(released);
+    assertThat(module(current).name()).isEqualTo(module(released).name());
+    assertThat(exports(current)).as("packages that %s exports", artifact).containsAll(exported);
+
+    List<JApiClass> types =
+        compare(released, current).stream()
+            .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
+            .filter(type -> exported.contains(packageOf(type)))
+            .toList();
+    assertThat(types.stream().map(ApiCompatibilityIT::packageOf))
+        .as("packages compared")
+        .hasSameElementsAs(exported);
+    assertThat(types.stream().flatMap(type -> breaks(type).stream()))
+        .as("incompatible changes in %s; see docs/compatibility.md", artifact)
+        .isEmpty();
+  }
+
+  private static List<JApiClass> compare(Path released, Path current) throws IOException {
+    JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+    options.setAccessModifier(AccessModifier.PROTECTED);
+    options.setNoAnnotations(true);
+    options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+    options.setOldClassPath(Build.RELEASED.libraries().stream().map(Path::toString).toList());
+    options.setNewClassPath(Build.CURRENT.libraries().stream().map(Path::toString).toList());
+    return new JarArchiveComparator(options)
+        .compare(
+            new JApiCmpArchive(released.toFile(), "released"),
+            new JApiCmpArchive(current.toFile(), "current"));
+  }
+
+  /** One line for each change of this type that can break a program. */
+  private static List<String> breaks(JApiClass type) {
+    String name = type.getFullyQualifiedName();
+    List<String> lines = new ArrayList<>();
+    add(lines, name, type);
+    add(lines, name + " superclass", type.getSuperclass());
+    type.getInterfaces()
+        .forEach(each -> add(lines, name + " implements " + each.getFullyQualifiedName(), each));
+    type.getFields().forEach(each -> add(lines, name + "." + each.getName(), each));
+    type.getConstructors().forEach(each -> addBehavior(lines, name, each));
+    type.getMethods()
+        .forEach(
+            each -> {
+              addBehavior(lines, name, each);
+              add(lines, name + "." + each.getName() + " return type", each.getReturnType());
+            });
+    return lines;
+  }
+
+  private static void addBehavior(List<String> lines, String type, JApiBehavior behavior) {
+    String name =
+        behavior.getParameters().stream()
+            .map(JApiParameter::getType)
+            .collect(Collectors.joining(", ", type + "." + behavior.getName() + "(", ")"));
+    add(lines, name, behavior);
+    behavior.getParameters().forEach(parameter -> add(lines, name, parameter));
+  }
+
+  private static void add(List<String> lines, String name, JApiCompatibility element) {
+    element.getCompatibilityChanges().stream()
+        .filter(change -> !change.isBinaryCompatible() || !change.isSourceCompatible())
+        // Existing implementations override such a method, so they never see the default.
+        .filter(
+            change -> change.getType() != JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT)
+        .forEach(change -> lines.add(name + ": " + change.getType()));
+  }
+
+  private static String packageOf(JApiClass type) {
+    String name = type.getFullyQualifiedName();
+    return name.substring(0, Math.max(0, name.lastIndexOf('.')));
+  }
+
+  private static Path jar(Build build, String artifact) throws IOException {
+    List<Path> jars =
+        build.libraries().stream()
+            .filter(jar -> jar.getFileName().toString().matches(artifact + "-\\d.*"))
+            .toList();
+    assertThat(jars)
+        .as("jars of %s in %s; 'mvn clean' removes old ones", artifact, build)
+        .hasSize(1);
+    return jars.get(0);
+  }
+
+  private static ModuleDescriptor module(Path jar) {
+    return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
+  }
+
+  private static Set<String> exports(Path jar) {
+    return module(jar).exports().stream()
+        .filter(export -> !export.isQualified())
+        .map(ModuleDescriptor.Exports::source)
+        .collect(Collectors.toSet());
+  }
+}

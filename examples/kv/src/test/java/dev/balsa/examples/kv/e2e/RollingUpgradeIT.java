@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
+import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.proto.DeleteRangeRequest;
+import dev.balsa.examples.kv.proto.DeleteRangeResponse;
+import dev.balsa.examples.kv.proto.KVGrpc;
+import dev.balsa.examples.kv.proto.MaintenanceGrpc;
+import dev.balsa.examples.kv.proto.MoveLeaderRequest;
+import dev.balsa.examples.kv.proto.StatusResponse;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Upgrades three members of the release one by one under load, and rolls them back. */
+@Tag("e2e")
+@Timeout(420)
+class RollingUpgradeIT {
+  private static final int PUTS_PER_SECOND = 150;
+
+  /** A leader keeps 10,000 entries below its snapshot; a member further behind needs the file. */
+  private static final long BEYOND_THE_LOG = 11_000;
+
+  private Cluster cluster;
+
+  @BeforeEach
+  void startReleasedCluster() {
+    cluster =
+        Cluster.start("upgrade", 3, Build.RELEASED.member(), List.of("--snapshot-count=2000"));
+  }
+
+  @AfterEach
+  void stopCluster() {
+    cluster.close();
+  }
+
+  @Test
+  void upgradeAndRollbackLoseNoAcknowledgedWrite() throws IOException {
+    MemberProcess first = cluster.member(1);
+    MemberProcess second = cluster.member(2);
+    MemberProcess third = cluster.member(3);
+
+    try (PutLoad upgrade = PutLoad.start(cluster, PUTS_PER_SECOND)) {
+      upgrade.awaitProgress(100);
+      // Both other members run the release, so the snapshot comes from it.
+      catchUpBySnapshot(first, Build.CURRENT, upgrade);
+      moveLeaderTo(first, upgrade);
+      second.kill();
+      start(second, Build.CURRENT, upgrade);
+      // Both other members run the current build.
+      catchUpBySnapshot(third, Build.RELEASED, upgrade);
+      moveLeaderTo(third, upgrade);
+      restart(third, Build.CURRENT, upgrade);
+      upgrade.stop();
+      upgrade.verifyOnEveryMember();
+
+      try (PutLoad rollback = PutLoad.start(cluster, PUTS_PER_SECOND)) {
+        // Each directory gets a snapshot that the current build wrote.
+        writeUntilSnapshot(cluster.members(), appliedIndex(cluster.awaitLeader()) + 1);
+        moveLeaderTo(first, rollback);
+        restart(first, Build.RELEASED, rollback);
+        second.kill();
+        start(second, Build.RELEASED, rollback);
+        restart(third, Build.RELEASED, rollback);
+        rollback.stop();
+        upgrade.verifyOnEveryMember();
+        rollback.verifyOnEveryMember();
+        System.out.println("upgrade: " + upgrade + "\nrollback: " + rollback);
+      }
+    }
+  }
+
+  private void restart(MemberProcess member, Build build, PutLoad load) {
+    assertThat(member.stop()).as("exit status of %s", member.name()).isZero();
+    start(member, build, load);
+  }
+
+  private void start(MemberProcess member, Build build, PutLoad load) {
+    member.use(build.member());
+    cluster.start(member);
+    cluster.awaitServing(member);
+    load.awaitProgress(100);
+  }
+
+  /** Keeps a member down until the others have compacted their logs, then starts this build. */
+  private void catchUpBySnapshot(MemberProcess member, Build build, PutLoad load)
+      throws IOException {
+    assertThat(member.stop()).isZero();
+    long behind = appliedIndex(cluster.awaitLeader());
+    writeUntilSnapshot(cluster.othersThan(member), behind + BEYOND_THE_LOG);
+    start(member, build, load);
+
+    // The log can be inspected only while its member is stopped. The next start loads the snapshot.
+    assertThat(member.stop()).isZero();
+    assertThat(StoredLog.installedSnapshots(member))
+        .as("snapshots that %s installed", member.name())
+        .anyMatch(index -> index > behind);
+    start(member, build, load);
+  }
+
+  /** Deletes an absent key many times: that grows the log quickly and leaves the store small. */
+  private void writeUntilSnapshot(List<MemberProcess> members, long index) {
+    DeleteRangeRequest delete =
+        DeleteRangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("absent")).build();
+    Await.that(
+        "a snapshot at index " + index + " or later",
+        Cluster.SERVES.multipliedBy(3),
+        () -> {
+          KVGrpc.KVFutureStub keys =
+              KVGrpc.newFutureStub(cluster.client(cluster.awaitLeader()).channel())
+                  .withDeadlineAfter(10, TimeUnit.SECONDS);
+          List<ListenableFuture<DeleteRangeResponse>> calls = new ArrayList<>();
+          for (int i = 0; i < 500; i++) {
+            calls.add(keys.deleteRange(delete));
+          }
+          Futures.getUnchecked(Futures.successfulAsList(calls));
+          return members.stream().allMatch(each -> StoredLog.snapshotIndex(each) >= index);
+        });
+  }
+
+  private void moveLeaderTo(MemberProcess target, PutLoad load) {
+    MoveLeaderRequest request =
+        MoveLeaderRequest.newBuilder()
+            .setTargetID(status(target).getHeader().getMemberId())
+            .build();
+    Await.that(
+        target.name() + " as the leader",
+        Cluster.SERVES,
+        () -> {
+          try {
+            MaintenanceGrpc.newBlockingStub(cluster.client(cluster.awaitLeader()).channel())
+                .withDeadlineAfter(10, TimeUnit.SECONDS)
+                .moveLeader(request);
+            return cluster.awaitLeader().number() == target.number();
+          } catch (StatusRuntimeException e) {
+            return false;
+          }
+        });
+    load.awaitProgress(100);
+  }
+
+  private long appliedIndex(MemberProcess member) {
+    return status(member).getRaftAppliedIndex();
+  }
+
+  private StatusResponse status(MemberProcess member) {
+    return Await.until(
+        "the status of " + member.name(), Cluster.SERVES, cluster.client(member)::status);
+  }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.e2e;
+
+import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Reads a member's data directory. The release reports snapshots in no metric and no log line. */
+final class StoredLog {
+  private StoredLog() {}
+
+  /** The index of the newest snapshot file, or 0. The member may be running. */
+  static long snapshotIndex(MemberProcess member) {
+    try (Stream<Path> files = Files.list(member.dataDirectory().resolve("snapshots"))) {
+      return files
+          .map(file -> file.getFileName().toString())
+          .filter(name -> name.endsWith(".snap"))
+          .mapToLong(name -> Long.parseLong(name.split("-", -1)[1], 16))
+          .max()
+          .orElse(0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** The indexes of the snapshots that a stopped member has installed from a leader. */
+  static List<Long> installedSnapshots(MemberProcess member) throws IOException {
+    List<Long> indexes = new ArrayList<>();
+    new LogInspector(WalConfig.of(member.dataDirectory()))
+        .forEachRecord(
+            record -> {
+              if (record.type().equals("RESET")) {
+                indexes.add(record.index());
+              }
+            });
+    return indexes;
+  }
+}
