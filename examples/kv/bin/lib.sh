@@ -4,14 +4,14 @@
 # What the scripts of the examples share. To be sourced, by a script that stands three levels below the project:
 #
 #   set -euo pipefail
-#   self=$(readlink -f -- "${BASH_SOURCE[0]}")
-#   . "${self%/*}/lib.sh"
+#   self=...  # the script's path with symbolic links followed; copy the loop from balsa-kv
+#   . "$(dirname -- "$self")/lib.sh"
 #   balsa_build examples/kv raft-core raft-storage-wal raft-transport-netty
 #   exec "$BALSA_JAVA" -cp "$(balsa_class_path examples/kv)" ...
 #
 # Sets BALSA_ROOT (the project's directory) and BALSA_JAVA (the JVM: of JAVA_HOME if set).
 
-BALSA_ROOT=$(cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../../.." && pwd -P)
+BALSA_ROOT=$(CDPATH='' cd -P -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.." && pwd -P)
 BALSA_JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 # For a JVM that lives for seconds: most of what it would compile never runs again.
 # shellcheck disable=SC2034 # used by those who source this
