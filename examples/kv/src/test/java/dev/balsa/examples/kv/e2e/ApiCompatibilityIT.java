@@ -12,6 +12,8 @@ import japicmp.model.JApiChangeStatus;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiHasAccessModifier;
+import japicmp.model.JApiMethod;
 import japicmp.model.JApiParameter;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
@@ -41,7 +43,7 @@ class ApiCompatibilityIT {
     List<JApiClass> types =
         compare(released, current).stream()
             .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
-            .filter(type -> exported.contains(packageOf(type)))
+            .filter(type -> exported.contains(packageOf(type)) && !wasHidden(type))
             .toList();
     assertThat(types.stream().map(ApiCompatibilityIT::packageOf))
         .as("packages compared")
@@ -72,24 +74,36 @@ class ApiCompatibilityIT {
     add(lines, name + " superclass", type.getSuperclass());
     type.getInterfaces()
         .forEach(each -> add(lines, name + " implements " + each.getFullyQualifiedName(), each));
-    type.getFields().forEach(each -> add(lines, name + "." + each.getName(), each));
+    type.getFields().stream()
+        .filter(each -> !wasHidden(each))
+        .forEach(each -> add(lines, name + "." + each.getName(), each));
     type.getConstructors().forEach(each -> addBehavior(lines, name, each));
-    type.getMethods()
-        .forEach(
-            each -> {
-              addBehavior(lines, name, each);
-              add(lines, name + "." + each.getName() + " return type", each.getReturnType());
-            });
+    type.getMethods().forEach(each -> addBehavior(lines, name, each));
     return lines;
   }
 
   private static void addBehavior(List<String> lines, String type, JApiBehavior behavior) {
+    if (wasHidden(behavior)) {
+      return;
+    }
     String name =
         behavior.getParameters().stream()
             .map(JApiParameter::getType)
             .collect(Collectors.joining(", ", type + "." + behavior.getName() + "(", ")"));
     add(lines, name, behavior);
     behavior.getParameters().forEach(parameter -> add(lines, name, parameter));
+    if (behavior instanceof JApiMethod method) {
+      add(lines, name, method.getReturnType());
+    }
+  }
+
+  /** Whether this was private or package-private in the release, so that no program can use it. */
+  private static boolean wasHidden(JApiHasAccessModifier element) {
+    return element
+        .getAccessModifier()
+        .getOldModifier()
+        .map(access -> access != AccessModifier.PUBLIC && access != AccessModifier.PROTECTED)
+        .orElse(false);
   }
 
   private static void add(List<String> lines, String name, JApiCompatibility element) {
