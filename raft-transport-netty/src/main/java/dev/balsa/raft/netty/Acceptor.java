@@ -14,6 +14,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.concurrent.Future;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -22,6 +23,11 @@ import java.util.concurrent.TimeUnit;
  * before the judgement reaches anyone.
  */
 final class Acceptor extends ByteToMessageDecoder {
+  /** The user event before a connection is closed to make room for a newer one. */
+  static final Object EVICTED = new Object();
+
+  private static final String UNKNOWN_PEER = "an unknown peer";
+
   private final Wiring wiring;
   private final Incoming incoming;
   private boolean answered;
@@ -36,8 +42,15 @@ final class Acceptor extends ByteToMessageDecoder {
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    if (wiring.tls() != null) {
-      ctx.pipeline().addFirst(wiring.tls().accepting());
+    // A closed channel knows its peer's address only if it was asked while open.
+    ctx.channel().remoteAddress();
+    try {
+      if (wiring.tls() != null) {
+        ctx.pipeline().addFirst(wiring.tls().accepting());
+      }
+    } catch (RuntimeException | Error e) {
+      // Netty would remove this handler and leave the connection open.
+      exceptionCaught(ctx, e);
     }
   }
 
@@ -52,16 +65,33 @@ final class Acceptor extends ByteToMessageDecoder {
 
   private void onTimeout(ChannelHandlerContext ctx) {
     if (!answered && ctx.channel().isActive()) {
+      String limit = wiring.options().handshakeTimeout + " (option handshakeTimeout)";
+      giveUp(ctx, LimitedLog.Kind.TOO_SLOW, "no handshake within " + limit);
       wiring.counters().refusedConnections.increment();
-      wiring
-          .warnings()
-          .warn(
-              LimitedLog.Kind.TOO_SLOW,
-              "closed the connection of "
-                  + ctx.channel().remoteAddress()
-                  + ": no handshake within "
-                  + wiring.options().handshakeTimeout);
       ctx.close();
+    }
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+    if (event == EVICTED) {
+      String limit = wiring.options().maxHalfOpenConnections + " (option maxHalfOpenConnections)";
+      giveUp(ctx, LimitedLog.Kind.TOO_MANY_CONNECTIONS, "unfinished handshakes exceed " + limit);
+    }
+    super.userEventTriggered(ctx, event);
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext ctx) throws Exception {
+    super.channelInactive(ctx);
+    giveUp(ctx, LimitedLog.Kind.DISCONNECTED, "it hung up before the end of the handshake");
+  }
+
+  /** Logs why the handshake did not finish, unless its outcome is known already. */
+  private void giveUp(ChannelHandlerContext ctx, LimitedLog.Kind kind, String cause) {
+    if (!answered) {
+      answered = true;
+      Failures.log(ctx, wiring, kind, UNKNOWN_PEER, cause, null);
     }
   }
 
@@ -88,7 +118,7 @@ final class Acceptor extends ByteToMessageDecoder {
   private void stranger(ChannelHandlerContext ctx, ByteBuf in, String problem) {
     answered = true;
     in.skipBytes(in.readableBytes());
-    Failures.malformed(ctx, wiring, "a stranger", problem);
+    Failures.malformed(ctx, wiring, UNKNOWN_PEER, problem);
   }
 
   private void judge(ChannelHandlerContext ctx, Wire.Hello hello) throws MalformedMessageException {
@@ -108,7 +138,7 @@ final class Acceptor extends ByteToMessageDecoder {
     if (refusal != null) {
       String why = mistake == null ? Handshakes.text(Handshakes.code(refusal.reason())) : mistake;
       wiring.counters().refusedConnections.increment();
-      wiring.warnings().warn(LimitedLog.Kind.REFUSED, refusalLine(ctx, handshake, why));
+      logRefusal(ctx, handshake, why);
       ctx.writeAndFlush(Handshakes.refusal(ctx.alloc(), wiring.self(), refusal))
           .addListener(ChannelFutureListener.CLOSE);
       return;
@@ -161,21 +191,23 @@ final class Acceptor extends ByteToMessageDecoder {
     return "its certificate is not for the host of " + address + ", where that member is found";
   }
 
-  private String refusalLine(ChannelHandlerContext ctx, Handshake handshake, String why) {
-    return "refused member "
-        + handshake.from()
-        + " of cluster "
-        + Long.toHexString(handshake.clusterId())
-        + " ("
-        + ctx.channel().remoteAddress()
-        + "), which wants member "
-        + handshake.to()
-        + ": "
-        + why
-        + "; this is member "
-        + wiring.self().member()
-        + " of cluster "
-        + Long.toHexString(wiring.self().clusterId());
+  private void logRefusal(ChannelHandlerContext ctx, Handshake handshake, String why) {
+    SocketAddress remote = ctx.channel().remoteAddress();
+    String cause =
+        "member "
+            + handshake.from()
+            + " of cluster "
+            + Long.toHexString(handshake.clusterId())
+            + " wants member "
+            + handshake.to()
+            + ": "
+            + why
+            + "; this is member "
+            + wiring.self().member()
+            + " of cluster "
+            + Long.toHexString(wiring.self().clusterId());
+    String what = "refused the handshake from " + remote;
+    wiring.warnings().log(LimitedLog.Kind.REFUSED, LimitedLog.peer(remote), what, cause);
   }
 
   private void acceptMessages(ChannelHandlerContext ctx, Handshake handshake) {
@@ -191,8 +223,12 @@ final class Acceptor extends ByteToMessageDecoder {
             ctx.executor()
                 .execute(
                     () -> {
-                      acceptMessages(ctx, messages);
-                      ctx.channel().config().setAutoRead(true);
+                      try {
+                        acceptMessages(ctx, messages);
+                        ctx.channel().config().setAutoRead(true);
+                      } catch (RuntimeException | Error e) {
+                        exceptionCaught(ctx, e);
+                      }
                     }));
   }
 
@@ -205,7 +241,8 @@ final class Acceptor extends ByteToMessageDecoder {
   }
 
   private void accept(ChannelHandlerContext ctx, int maxFrameBytes, ChannelHandler handler) {
-    ctx.writeAndFlush(Handshakes.acceptance(ctx.alloc(), wiring.self(), version));
+    ctx.writeAndFlush(Handshakes.acceptance(ctx.alloc(), wiring.self(), version))
+        .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
     ChannelPipeline pipeline = ctx.pipeline();
     pipeline.addLast(new FrameDecoder(maxFrameBytes));
     pipeline.addLast(handler);
@@ -214,6 +251,7 @@ final class Acceptor extends ByteToMessageDecoder {
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    Failures.close(ctx, wiring, "a stranger", cause);
+    answered = true;
+    Failures.close(ctx, wiring, UNKNOWN_PEER, cause);
   }
 }

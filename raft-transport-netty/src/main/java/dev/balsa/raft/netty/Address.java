@@ -3,10 +3,7 @@ package dev.balsa.raft.netty;
 
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
-import java.util.Arrays;
-import java.util.List;
+import java.util.Set;
 
 /**
  * A host and a port, as written: not resolved, because names may point elsewhere tomorrow.
@@ -15,88 +12,111 @@ import java.util.List;
  * @param port 0 to 65535
  */
 record Address(String host, int port) {
+  private static final Set<String> LOCALHOST_ADDRESSES = Set.of("127.0.0.1", "::1");
+
   /**
-   * Reads {@code host:port} or {@code [IPv6]:port}.
+   * Reads {@code host:port} or {@code [IPv6]:port}, ignoring white space around either part. Takes
+   * any host, because addresses in the log must stay usable; see {@link #problemOfPeer}.
    *
    * @throws IllegalArgumentException saying what is wrong
    */
   static Address parse(String text) {
+    if (text.contains("://")) {
+      throw invalid(text, "write host:port, without a URL scheme or path");
+    }
     int colon = text.lastIndexOf(':');
-    String host = colon < 0 ? text : text.substring(0, colon);
+    String host = (colon < 0 ? text : text.substring(0, colon)).strip();
     boolean bracketed = host.startsWith("[") && host.endsWith("]");
     if (bracketed) {
-      host = host.substring(1, host.length() - 1);
+      host = host.substring(1, host.length() - 1).strip();
     }
     if (colon < 0 || host.isEmpty() || bracketed != host.contains(":")) {
-      throw new IllegalArgumentException(
-          "not an address: '" + text + "'; write host:port, or [IPv6]:port");
+      throw invalid(text, "write host:port, or [IPv6]:port");
     }
-    return new Address(host, port(text, text.substring(colon + 1)));
+    return new Address(host, port(text, text.substring(colon + 1).strip()));
+  }
+
+  /** As {@link #parse}, and the host must be a name or an IP address. */
+  static Address parseStrictly(String text) {
+    Address address = parse(text);
+    String problem = Hosts.problemOf(address.host);
+    if (problem != null) {
+      throw invalid(text, problem);
+    }
+    return address;
+  }
+
+  private static IllegalArgumentException invalid(String text, String remedy) {
+    return new IllegalArgumentException(
+        "not an address: '" + LimitedLog.printable(text) + "'; " + remedy);
   }
 
   private static int port(String text, String digits) {
-    if (!digits.isEmpty() && digits.length() <= 5 && digits.chars().allMatch(Address::isDigit)) {
+    if (digits.matches("0*[0-9]{1,5}")) {
       int port = Integer.parseInt(digits);
       if (port <= 0xffff) {
         return port;
       }
     }
-    throw new IllegalArgumentException("not a port in address '" + text + "'; it is 0 to 65535");
+    throw new IllegalArgumentException(
+        "not a port in address '"
+            + LimitedLog.printable(text)
+            + "'; end it with a number from 1 to 65535 (or 0, to bind to any free port)");
   }
 
-  private static boolean isDigit(int character) {
-    return character >= '0' && character <= '9';
-  }
-
-  /** Whether {@link #resolve} answers without asking anyone. */
+  /** Whether the host is an IP address, which needs no look-up. */
   boolean isLiteral() {
     return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
   }
 
   /** Why no peer can be reached at this address, for people; null if one may be. */
   static String problemOfPeer(String text) {
+    Address address;
     try {
-      return parse(text).isWildcard()
-          ? "nobody else finds a member at "
-              + text
-              + "; name the address that others reach it at; the transport may bind to this one"
-          : null;
+      address = parseStrictly(text);
     } catch (IllegalArgumentException e) {
       return e.getMessage();
     }
+    if (Hosts.isMalformedIpv4(address.host)) {
+      return invalid(text, "write an IPv4 address as four numbers from 0 to 255").getMessage();
+    }
+    InetAddress literal = Hosts.literal(address.host);
+    String unreachable = "nobody else finds a member at " + address + "; ";
+    // To listen on a wildcard makes sense; to dial it finds a listener on the caller's own machine.
+    if (literal != null && literal.isAnyLocalAddress()) {
+      return unreachable
+          + "name the address that others reach it at; the transport may bind to this one";
+    }
+    if (literal != null
+        && (literal.isMulticastAddress() || literal.getHostAddress().equals("255.255.255.255"))) {
+      return unreachable + "it is a multicast or broadcast address; name the member's own address";
+    }
+    return address.port == 0
+        ? unreachable + "port 0 cannot be dialled; name the port that it listens on, 1 to 65535"
+        : null;
   }
 
-  /**
-   * Whether it stands for all addresses of a machine: to listen there makes sense, to dial it finds
-   * whoever listens on the caller's own.
-   */
-  private boolean isWildcard() {
-    byte[] bytes = NetUtil.createByteArrayFromIpAddressString(host);
-    return bytes != null && Arrays.equals(bytes, new byte[bytes.length]);
+  /** The same address in its one spelling. */
+  Address canonical() {
+    return new Address(Hosts.canonical(host), port);
+  }
+
+  /** Whether both are one endpoint, as far as is known without a look-up. */
+  boolean isSameEndpoint(Address other) {
+    String one = Hosts.canonical(host);
+    String another = Hosts.canonical(other.host);
+    return port == other.port
+        && (one.equals(another)
+            || one.equals("localhost") && LOCALHOST_ADDRESSES.contains(another)
+            || another.equals("localhost") && LOCALHOST_ADDRESSES.contains(one));
   }
 
   /** Whether nobody but this machine reaches it. */
   boolean isLoopback() {
-    InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-    return literal == null ? host.equals("localhost") : literal.isLoopbackAddress();
-  }
-
-  /** The addresses that the host has now; may block unless it {@linkplain #isLiteral is one}. */
-  List<InetSocketAddress> resolveAll() throws UnknownHostException {
-    return Arrays.stream(InetAddress.getAllByName(host))
-        .map(each -> new InetSocketAddress(each, port))
-        .toList();
-  }
-
-  /**
-   * One of {@link #resolveAll}.
-   *
-   * @param attempt which of them to take: one after the other, so that one that is down does not
-   *     keep us from the next
-   */
-  InetSocketAddress resolve(int attempt) throws UnknownHostException {
-    List<InetSocketAddress> all = resolveAll();
-    return all.get(Math.floorMod(attempt, all.size()));
+    InetAddress literal = Hosts.literal(host);
+    return literal == null
+        ? Hosts.canonical(host).equals("localhost")
+        : literal.isLoopbackAddress();
   }
 
   @Override

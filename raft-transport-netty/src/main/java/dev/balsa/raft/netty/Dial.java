@@ -4,6 +4,7 @@ package dev.balsa.raft.netty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.netty.LimitedLog.Kind;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.spi.Transport.Handshake;
 import io.netty.bootstrap.Bootstrap;
@@ -18,10 +19,10 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
 
 /**
  * One attempt to reach a peer: resolves its address, connects, says hello and hears the answer.
@@ -73,16 +74,29 @@ final class Dial extends ByteToMessageDecoder {
       wiring.names().execute(() -> resolve(attempt));
     } catch (RejectedExecutionException | OutOfMemoryError e) {
       // Closed, or the system has no thread for us at this moment.
-      onLoop(() -> fail(new IOException("cannot look up " + address.host(), e)));
+      onLoop(() -> fail(Kind.DISCONNECTED, "cannot look up " + address.host(), e));
     }
   }
 
   private void resolve(int attempt) {
     try {
-      InetSocketAddress resolved = address.resolve(attempt);
-      onLoop(() -> connect(resolved));
+      List<InetSocketAddress> all = wiring.options().resolver.resolve(address);
+      // One after the other, so that an address that is down does not keep us from the next.
+      InetSocketAddress resolved = all.get(Math.floorMod(attempt, all.size()));
+      onLoop(() -> connectOrFail(resolved));
     } catch (UnknownHostException e) {
-      onLoop(() -> fail(new IOException("no such host: " + address.host(), e)));
+      onLoop(() -> fail(Kind.DISCONNECTED, "no such host: " + address.host(), e));
+    } catch (RuntimeException | Error e) {
+      onLoop(() -> fail("cannot look up " + address.host(), e));
+    }
+  }
+
+  private void connectOrFail(InetSocketAddress resolved) {
+    try {
+      connect(resolved);
+    } catch (RuntimeException | Error e) {
+      // Without an outcome the link would wait for this dial for ever.
+      fail("cannot connect", e);
     }
   }
 
@@ -123,7 +137,7 @@ final class Dial extends ByteToMessageDecoder {
       // Too many open files, say. What stands for the socket has no event loop: its listeners would
       // run elsewhere, and to close it throws.
       Throwable reason = unopened.getCause() == null ? unopened : unopened.getCause();
-      fail(new IOException("cannot open a socket: " + reason.getMessage(), unopened));
+      fail("cannot open a socket", reason);
       return;
     }
     channel = connected.channel();
@@ -131,27 +145,45 @@ final class Dial extends ByteToMessageDecoder {
     connected.addListener(
         done -> {
           if (!done.isSuccess()) {
-            fail(new IOException("cannot connect to " + resolved, done.cause()));
+            fail("cannot connect", done.cause());
+            return;
           }
+          loop.schedule(
+              this::onTimeout, options.handshakeTimeout.toMillis(), TimeUnit.MILLISECONDS);
         });
+  }
+
+  private void onTimeout() {
+    String limit = wiring.options().handshakeTimeout + " (option handshakeTimeout)";
+    fail(Kind.TOO_SLOW, "no answer to the handshake from " + address + " within " + limit, null);
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
-    if (wiring.tls() != null) {
-      ctx.pipeline().addFirst(wiring.tls().dialling(address));
+    try {
+      if (wiring.tls() != null) {
+        ctx.pipeline().addFirst(wiring.tls().dialling(address));
+      }
+    } catch (RuntimeException | Error e) {
+      fail("cannot set up TLS", e);
+      ctx.close();
     }
   }
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
+    if (ended) {
+      return;
+    }
     Handshake handshake = Handshake.of(wiring.self(), wiring.listener(), to);
-    ctx.writeAndFlush(Handshakes.hello(ctx.alloc(), handshake, purpose));
-    ctx.executor()
-        .schedule(
-            () -> fail(new IOException("no answer to the handshake from " + address)),
-            wiring.options().handshakeTimeout.toMillis(),
-            TimeUnit.MILLISECONDS);
+    ctx.writeAndFlush(Handshakes.hello(ctx.alloc(), handshake, purpose))
+        .addListener(
+            written -> {
+              // If the peer has hung up, channelInactive has the better explanation.
+              if (!written.isSuccess() && !(written.cause() instanceof ClosedChannelException)) {
+                failHandshake(written.cause());
+              }
+            });
   }
 
   @Override
@@ -166,7 +198,7 @@ final class Dial extends ByteToMessageDecoder {
         answered(ctx, Wire.HelloReply.parseFrom(frame));
       }
     } catch (MalformedMessageException | InvalidProtocolBufferException e) {
-      fail(new IOException(address + " does not answer as a peer: " + e.getMessage(), e));
+      fail(Kind.MALFORMED, address + " does not answer as a peer: " + e.getMessage(), e);
     }
   }
 
@@ -174,12 +206,13 @@ final class Dial extends ByteToMessageDecoder {
     if (reply.getVersion() == 0) {
       end();
       ctx.close();
+      log(Kind.REFUSED, "the handshake was refused: " + Handshakes.text(reply.getRefusal()), null);
       outcome.onRefused(reply);
       return;
     }
     String wrong = wrong(reply);
     if (wrong != null) {
-      fail(new IOException(wrong));
+      fail(Kind.HANDSHAKE_FAILED, wrong, null);
       return;
     }
     end();
@@ -215,21 +248,42 @@ final class Dial extends ByteToMessageDecoder {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) throws Exception {
     super.channelInactive(ctx);
-    fail(new IOException(address + " " + Handshakes.HUNG_UP));
+    fail(Kind.DISCONNECTED, address + " " + Handshakes.HUNG_UP, null);
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    Throwable root = cause.getCause() instanceof SSLException ? cause.getCause() : cause;
-    String reason = root instanceof SSLException tls ? ": " + PeerTls.explain(tls) : "";
-    fail(new IOException("the handshake with " + address + " failed" + reason, cause));
+    if (ended && !(Failures.unwrap(cause) instanceof IOException)) {
+      // The outcome itself has thrown.
+      Failures.close(ctx, wiring, peer(), cause);
+    } else {
+      failHandshake(cause);
+    }
   }
 
-  private void fail(IOException cause) {
+  private void failHandshake(Throwable cause) {
+    fail("the handshake with " + address + " failed", Failures.unwrap(cause));
+  }
+
+  private void fail(String step, Throwable cause) {
+    fail(Kind.of(cause), step + ": " + Failures.describe(cause), cause);
+  }
+
+  private void fail(Kind kind, String problem, Throwable cause) {
     if (!ended) {
       cancel();
-      outcome.onFailed(cause);
+      log(kind, problem, kind == Kind.UNEXPECTED ? cause : null);
+      outcome.onFailed(new IOException(problem, cause));
     }
+  }
+
+  private void log(Kind kind, String problem, Throwable thrown) {
+    String what = "no connection to " + peer() + " at " + address;
+    wiring.warnings().log(kind, what, what, problem, thrown);
+  }
+
+  private String peer() {
+    return "member " + MemberId.text(to.id());
   }
 
   /** Gives up; the outcome is not told. On the event loop. */

@@ -64,6 +64,7 @@ final class Incoming {
     }
     channel.closeFuture().addListener(closed -> gone(channel));
     if (oldest != null) {
+      oldest.pipeline().fireUserEventTriggered(Acceptor.EVICTED);
       oldest.close();
     }
     return true;

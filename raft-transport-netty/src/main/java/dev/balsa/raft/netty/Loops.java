@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
@@ -15,13 +16,24 @@ import java.util.concurrent.TimeUnit;
  * @param isOwn whether they end with the transport
  */
 record Loops(EventLoopGroup group, boolean isOwn) {
+  // Netty 4.2 deprecates NioEventLoopGroup, but its replacement does not exist in 4.1.
+  @SuppressWarnings("deprecation")
   static Loops of(TransportOptions options, ThreadFactory threads) {
     return options.eventLoops != null
         ? new Loops(options.eventLoops, false)
-        : new Loops(
-            new MultiThreadIoEventLoopGroup(
-                options.eventLoopThreads, threads, NioIoHandler.newFactory()),
-            true);
+        : new Loops(new NioEventLoopGroup(options.eventLoopThreads, threads), true);
+  }
+
+  /** A loop that the calling thread can wait for. */
+  EventLoop otherThanCurrent() {
+    EventLoop next = group.next();
+    EventLoop other = next.inEventLoop() ? group.next() : next;
+    if (other.inEventLoop()) {
+      throw new IllegalStateException(
+          "start would wait for the event loop that it runs on (option eventLoops); call it from"
+              + " another thread");
+    }
+    return other;
   }
 
   /** Whether the calling thread is one of them, which then must not wait for them. */
@@ -42,14 +54,25 @@ record Loops(EventLoopGroup group, boolean isOwn) {
     }
   }
 
-  /** Waits until they have ended, or have done what the transport left them to do. */
-  void awaitEnd(long seconds) {
+  /**
+   * Waits until they have ended, or have done what the transport left them to do.
+   *
+   * @param deadline by {@link System#nanoTime}
+   */
+  void awaitEnd(long deadline) {
     if (isOwn) {
-      group.terminationFuture().awaitUninterruptibly(seconds, TimeUnit.SECONDS);
+      group
+          .terminationFuture()
+          .awaitUninterruptibly(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
       return;
     }
     for (EventExecutor loop : group) {
-      loop.submit(() -> {}).awaitUninterruptibly(seconds, TimeUnit.SECONDS);
+      try {
+        loop.submit(() -> {})
+            .awaitUninterruptibly(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+      } catch (RejectedExecutionException e) {
+        // The owner has shut it down, which closed its channels.
+      }
     }
   }
 }

@@ -8,11 +8,14 @@ import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
 import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.ChannelGroupFuture;
 import io.netty.channel.group.DefaultChannelGroup;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -44,6 +47,9 @@ public final class NettyTransport implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
   private static final long CLOSE_SECONDS = 5;
 
+  /** So many names can be slow to resolve before they delay the look-ups of others. */
+  private static final int NAME_THREADS = 8;
+
   private final Address bind;
   private final TransportOptions options;
   private final Threads threads = new Threads();
@@ -55,6 +61,7 @@ public final class NettyTransport implements Transport {
   private final PeerTls tls;
 
   private final Counters counters = new Counters();
+  private final LimitedLog warnings = new LimitedLog();
   private final Map<Long, Address> peersBeforeStart = new HashMap<>();
   private final ConcurrentHashMap<Long, PeerLink> links = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Long, SnapshotFetch> fetches = new ConcurrentHashMap<>();
@@ -67,17 +74,18 @@ public final class NettyTransport implements Transport {
   private volatile Incoming incoming;
   private volatile Channel listening;
   private volatile boolean closed;
+  private boolean started;
+
+  // Each is null until start has got that far.
   private Loops loops;
+  private ChannelGroup channels;
   private ThreadPoolExecutor files;
   private ThreadPoolExecutor names;
 
   private NettyTransport(Builder builder) {
-    this.bind = Address.parse(builder.address);
+    this.bind = Address.parseStrictly(builder.address);
     this.options = builder.options;
-    this.tls =
-        builder.certificates == null
-            ? null
-            : new PeerTls(builder.certificates, proofs, options.handshakeTimeout);
+    this.tls = builder.certificates == null ? null : new PeerTls(builder.certificates, proofs);
   }
 
   /** Starts to describe a transport. */
@@ -135,9 +143,10 @@ public final class NettyTransport implements Transport {
      *
      * @throws IllegalArgumentException if the address is none, or others can reach it and it was
      *     not said whether that needs certificates
+     * @throws IllegalStateException if the class path mixes Netty versions so that TLS cannot work
      */
     public NettyTransport build() {
-      if (certificates == null && !isPlaintext && !Address.parse(address).isLoopback()) {
+      if (certificates == null && !isPlaintext && !Address.parseStrictly(address).isLoopback()) {
         throw new IllegalArgumentException(
             "other machines can reach "
                 + address
@@ -150,35 +159,51 @@ public final class NettyTransport implements Transport {
 
   @Override
   public void start(LogIdentity self, Listener listener) throws IOException {
-    Wiring parts = wire(self, listener);
-    Incoming accepted = new Incoming(options, this::onPeer);
-    try {
-      // Without the lock: the event loop that binds may be adding a peer.
-      listening = PeerPort.open(bind, parts, accepted);
-    } catch (IOException e) {
-      closed = true;
-      shutDown(parts);
-      throw e;
-    }
     synchronized (this) {
-      if (!closed) {
-        incoming = accepted;
-        wiring = parts;
-        peersBeforeStart.forEach(this::addLink);
-        peersBeforeStart.clear();
-        LOG.info("member {} listens for peers on {}", self.member(), boundAddress());
-        return;
+      if (started || closed) {
+        throw new IllegalStateException("a transport starts once");
+      }
+      started = true;
+    }
+    boolean isRunning = false;
+    try {
+      listen(self, listener);
+      isRunning = true;
+    } catch (LinkageError e) {
+      String hint = NettyVersions.hint();
+      throw hint.isEmpty() ? e : new LinkageError(e + hint, e);
+    } finally {
+      if (!isRunning) {
+        closed = true;
+        shutDown();
       }
     }
-    listening.close();
-    shutDown(parts);
-    throw new IOException("the transport was closed before it had started");
   }
 
-  private synchronized Wiring wire(LogIdentity self, Listener listener) {
-    if (loops != null || closed) {
-      throw new IllegalStateException("a transport starts once");
+  private void listen(LogIdentity self, Listener listener) throws IOException {
+    // Without the lock: the event loop that binds may be adding a peer.
+    Wiring parts = wire(self, listener);
+    EventLoop acceptor = loops.otherThanCurrent();
+    ChannelTypes types = loops.isOwn() ? ChannelTypes.NIO : ChannelTypes.of(acceptor);
+    if (options.sockets == null) {
+      options.sockets = types.client();
     }
+    Incoming accepted = new Incoming(options, this::onPeer);
+    listening = PeerPort.open(bind, acceptor, types, parts, accepted);
+    channels.add(listening);
+    synchronized (this) {
+      if (closed) {
+        throw new IOException("the transport was closed before it had started");
+      }
+      incoming = accepted;
+      wiring = parts;
+      peersBeforeStart.forEach(this::addLink);
+      peersBeforeStart.clear();
+    }
+    LOG.info("member {} listens for peers on {}", self.member(), boundAddress());
+  }
+
+  private Wiring wire(LogIdentity self, Listener listener) {
     String name = "balsa-transport-" + MemberId.text(self.member().id());
     loops = Loops.of(options, threads.named(name));
     files = threads.pool(options.snapshotThreads, name + "-snapshots");
@@ -188,19 +213,12 @@ public final class NettyTransport implements Transport {
       proofs.prestartAllCoreThreads();
     }
     // Not among the threads that close() waits for: a name server's silence cannot be interrupted.
-    names = new Threads().pool(2, name + "-names");
-    ChannelGroup channels = new DefaultChannelGroup(loops.group().next(), true);
+    names = new Threads().pool(NAME_THREADS, name + "-names");
+    names.setKeepAliveTime(10, TimeUnit.SECONDS);
+    names.allowCoreThreadTimeOut(true);
+    channels = new DefaultChannelGroup(loops.group().next(), true);
     return new Wiring(
-        options,
-        self,
-        listener,
-        loops.group(),
-        files,
-        names,
-        tls,
-        channels,
-        counters,
-        new LimitedLog());
+        options, self, listener, loops.group(), files, names, tls, channels, counters, warnings);
   }
 
   /** A peer that reaches us is up: our own connection need not wait for its turn. */
@@ -240,6 +258,20 @@ public final class NettyTransport implements Transport {
     return Address.problemOfPeer(address);
   }
 
+  @Override
+  public String normalize(String address) {
+    return problemOf(address) == null ? Address.parse(address).canonical().toString() : address;
+  }
+
+  @Override
+  public boolean isSameEndpoint(String address, String other) {
+    try {
+      return Address.parse(address).isSameEndpoint(Address.parse(other));
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
   /**
    * {@inheritDoc}
    *
@@ -260,7 +292,22 @@ public final class NettyTransport implements Transport {
 
   @Override
   public Introduction ask(String address) throws IOException {
-    return Question.ask(Address.parse(address), tls, options);
+    Address parsed = Address.parse(address);
+    try {
+      return Question.ask(parsed, tls, options);
+    } catch (IOException e) {
+      // Callers go on to the next address. That nothing listens yet is ordinary while a cluster
+      // is founded; a failed handshake is not.
+      if (!(e.getCause() instanceof ConnectException)) {
+        LimitedLog.Kind kind =
+            e instanceof UnknownHostException
+                ? LimitedLog.Kind.DISCONNECTED
+                : LimitedLog.Kind.HANDSHAKE_FAILED;
+        String what = "cannot ask " + parsed + " for its cluster";
+        warnings.log(kind, what, what, e.getMessage());
+      }
+      throw e;
+    }
   }
 
   private void addLink(long id, Address address) {
@@ -358,46 +405,72 @@ public final class NettyTransport implements Transport {
 
   /**
    * Closes the port and every connection; snapshots that are being fetched end with a failure. On
-   * return no thread of the transport runs, unless called by one of them.
+   * return no thread of the transport runs, unless called by one of them. Waits at most 5 s, and
+   * logs a thread that is still running then.
    */
   @Override
   public void close() {
-    Wiring parts;
     synchronized (this) {
       if (closed) {
         return;
       }
       closed = true;
-      parts = wiring;
-      fetches.values().forEach(SnapshotFetch::abort);
-      links.values().forEach(PeerLink::close);
+      if (wiring == null) {
+        // Not started, or start is in progress and cleans up after itself.
+        return;
+      }
     }
-    if (parts != null) {
-      listening.close();
-      shutDown(parts);
+    shutDown();
+  }
+
+  /** Releases whatever start has created, however far it got. */
+  private void shutDown() {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(CLOSE_SECONDS);
+    // A thread cannot wait for itself; a snapshot that is being written is left to end by itself.
+    boolean mayWait =
+        !threads.isOneOfUs(Thread.currentThread()) && (loops == null || !loops.isCurrentThread());
+    warnings.onClosing();
+    try {
+      closeConnections(mayWait, deadline);
+    } finally {
+      stopThreads(mayWait, deadline);
     }
   }
 
-  private void shutDown(Wiring parts) {
-    boolean ownThread = threads.isOneOfUs(Thread.currentThread()) || loops.isCurrentThread();
-    ChannelGroupFuture channelsClosed = parts.channels().close();
-    if (!ownThread) {
-      // So that each handler sees its connection end while the event loop still runs its tasks.
-      channelsClosed.awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);
+  private void closeConnections(boolean mayWait, long deadline) {
+    synchronized (this) {
+      fetches.values().forEach(SnapshotFetch::abort);
+      links.values().forEach(PeerLink::close);
     }
-    loops.shutDown(CLOSE_SECONDS);
-    names.shutdownNow();
-    if (ownThread) {
-      // Nobody can wait for themselves; a snapshot that is being written is left to end by itself.
-      files.shutdown();
-      proofs.shutdown();
+    if (channels == null) {
       return;
     }
-    loops.awaitEnd(CLOSE_SECONDS);
-    files.shutdown();
-    proofs.shutdown();
+    ChannelGroupFuture channelsClosed = channels.close();
+    if (mayWait && !loops.group().isShutdown()) {
+      // So that each handler sees its connection end while the event loop still runs its tasks.
+      channelsClosed.awaitUninterruptibly(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+    }
+  }
+
+  private void stopThreads(boolean mayWait, long deadline) {
+    if (names != null) {
+      names.shutdownNow();
+    }
     try {
-      String left = threads.join(CLOSE_SECONDS);
+      if (loops != null) {
+        loops.shutDown(CLOSE_SECONDS);
+        if (mayWait) {
+          loops.awaitEnd(deadline);
+        }
+      }
+    } finally {
+      if (files != null) {
+        files.shutdown();
+      }
+      proofs.shutdown();
+    }
+    try {
+      String left = mayWait ? threads.join(deadline) : null;
       if (left != null) {
         LOG.warn("left behind after {} s: thread {}", CLOSE_SECONDS, left);
       }

@@ -99,24 +99,23 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
 
   private void notSent(PeerLink.Queued next, String problem) {
     link.drop(1);
-    wiring
-        .warnings()
-        .warn(
-            LimitedLog.Kind.NOT_SENT,
-            "cannot send "
-                + next.message().type()
-                + " to member "
-                + MemberId.text(link.id())
-                + ": "
-                + problem);
+    String peer = "member " + MemberId.text(link.id());
+    String what = "cannot send " + next.message().type() + " to " + peer;
+    wiring.warnings().log(LimitedLog.Kind.NOT_SENT, peer, what, problem);
   }
 
   private void ping() {
     if (System.nanoTime() - lastSignNanos > wiring.options().idleTimeout.toNanos()) {
+      String peer = "member " + MemberId.text(link.id());
+      String cause = "no sign of life for " + wiring.options().idleTimeout;
+      wiring
+          .warnings()
+          .log(LimitedLog.Kind.DISCONNECTED, peer, "closed the connection to " + peer, cause);
       channel.close();
     } else if (channel.isWritable()) {
       // Else there are bytes under way, and any bytes are answered with a sign of life.
-      channel.writeAndFlush(channel.alloc().buffer(FrameDecoder.LENGTH_BYTES).writeInt(0));
+      channel.writeAndFlush(
+          channel.alloc().buffer(FrameDecoder.LENGTH_BYTES).writeInt(0), channel.voidPromise());
     }
   }
 

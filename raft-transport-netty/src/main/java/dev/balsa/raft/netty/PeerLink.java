@@ -66,7 +66,6 @@ final class PeerLink {
   private Future<?> redial;
   private int failures;
   private long connectedNanos;
-  private String lastComplaint = "";
 
   /** The incarnation that messages to this peer name; 0 as long as none did. */
   private long incarnation;
@@ -143,7 +142,13 @@ final class PeerLink {
 
   private void drain() {
     if (channel != null) {
-      handler.drain();
+      Channel open = channel;
+      try {
+        handler.drain();
+      } catch (RuntimeException | Error e) {
+        // Messages are lost. Closing the connection logs the cause and reports the loss.
+        open.pipeline().fireExceptionCaught(e);
+      }
     } else if (dial == null) {
       dropQueued();
     }
@@ -262,7 +267,7 @@ final class PeerLink {
     @Override
     public void onFailed(IOException cause) {
       if (dial == PeerLink.this.dial) {
-        failed("not reachable", cause.getMessage());
+        failed();
         if (cause.getCause() instanceof ConnectException refusal
             && !(refusal instanceof ConnectTimeoutException)) {
           wiring.listener().onGone(id);
@@ -277,7 +282,6 @@ final class PeerLink {
     handler = new OutgoingMessages(wiring, this, counters);
     connectedNanos = System.nanoTime();
     connected = true;
-    lastComplaint = "";
     reported.set(false);
     counters.connects.increment();
     LOG.debug("connected to member {} at {}", MemberId.text(id), address);
@@ -299,6 +303,7 @@ final class PeerLink {
   }
 
   private void refused(Wire.HelloReply reply) {
+    failed();
     HandshakeRefusal reason = Handshakes.refusal(reply.getRefusal());
     if (reason != null) {
       wiring
@@ -306,19 +311,12 @@ final class PeerLink {
           .onRefused(
               id, new RefusedHandshake(reason, reply.getSeenBootEpoch(), reply.getSeenBootMark()));
     }
-    String refusal = "the handshake was refused: " + Handshakes.text(reply.getRefusal());
-    failed(refusal, refusal);
   }
 
-  private void failed(String kind, String complaint) {
+  private void failed() {
     counters.failedConnects.increment();
     failures++;
     dial = null;
-    // Worth a line, but not one for each attempt while a peer is down.
-    if (!kind.equals(lastComplaint)) {
-      lastComplaint = kind;
-      LOG.info("no connection to member {} at {}: {}", MemberId.text(id), address, complaint);
-    }
     dropQueued();
     dialLater();
   }

@@ -6,9 +6,10 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.socket.SocketChannel;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 
@@ -21,18 +22,20 @@ final class PeerPort {
    *
    * @throws IOException saying what keeps it from that, and what helps
    */
-  static Channel open(Address bind, Wiring parts, Incoming accepted) throws IOException {
+  static Channel open(
+      Address bind, EventLoop acceptor, ChannelTypes types, Wiring parts, Incoming accepted)
+      throws IOException {
     InetSocketAddress address;
     try {
-      address = bind.resolve(0);
+      address = resolve(bind, parts.options().resolver);
     } catch (UnknownHostException e) {
       throw new IOException(
           "cannot listen on " + bind + ": no such host; name an address of this machine", e);
     }
     ChannelFuture bound =
         new ServerBootstrap()
-            .group(parts.loops())
-            .channel(NioServerSocketChannel.class)
+            .group(acceptor, parts.loops())
+            .channelFactory(types.server())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -45,6 +48,9 @@ final class PeerPort {
                 })
             .bind(address)
             .awaitUninterruptibly();
+    if (bound.cause() instanceof Error error) {
+      throw error;
+    }
     if (!bound.isSuccess()) {
       throw new IOException(
           "cannot listen on "
@@ -57,6 +63,16 @@ final class PeerPort {
     return bound.channel();
   }
 
+  /** The JVM's choice among the addresses of a name; failing that, the name as peers resolve it. */
+  private static InetSocketAddress resolve(Address bind, NameResolver resolver)
+      throws UnknownHostException {
+    try {
+      return new InetSocketAddress(InetAddress.getByName(bind.host()), bind.port());
+    } catch (UnknownHostException e) {
+      return resolver.resolve(bind).get(0);
+    }
+  }
+
   private static void accept(Wiring parts, Incoming accepted, SocketChannel channel) {
     if (accepted.admit(channel)) {
       parts.channels().add(channel);
@@ -66,13 +82,11 @@ final class PeerPort {
     parts.counters().refusedConnections.increment();
     parts
         .warnings()
-        .warn(
+        .log(
             LimitedLog.Kind.TOO_MANY_CONNECTIONS,
-            "refused a connection from "
-                + channel.remoteAddress()
-                + ": there are "
-                + parts.options().maxConnections
-                + " already (option maxConnections)");
+            LimitedLog.peer(channel.remoteAddress()),
+            "refused a connection from " + channel.remoteAddress(),
+            "there are " + parts.options().maxConnections + " already (option maxConnections)");
     channel.close();
   }
 }

@@ -5,16 +5,14 @@ import dev.balsa.raft.netty.tls.Certificates;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.Executor;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -38,22 +36,20 @@ final class PeerTls {
 
   private final SSLContext context;
   private final Executor tasks;
-  private final Duration timeout;
 
   /**
    * All that members need for it.
    *
    * @param tasks runs what is costly in a handshake, off the event loops
-   * @param timeout how long a handshake may take
    */
-  PeerTls(Certificates certificates, Executor tasks, Duration timeout) {
+  PeerTls(Certificates certificates, Executor tasks) {
+    NettyVersions.requireFitForTls();
     this.tasks = tasks;
-    this.timeout = timeout;
     try {
       context = SSLContext.getInstance("TLS");
       context.init(
           new KeyManager[] {certificates.keyManager()},
-          new TrustManager[] {certificates.trustManager()},
+          new TrustManager[] {new HostCheck(certificates.trustManager())},
           null);
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JVM has no TLS", e);
@@ -77,7 +73,7 @@ final class PeerTls {
 
   /** For a connection that we make: whoever answers has a certificate for this host. */
   SslHandler dialling(Address address) {
-    SSLEngine engine = context.createSSLEngine(address.host(), address.port());
+    SSLEngine engine = context.createSSLEngine(Hosts.canonical(address.host()), address.port());
     engine.setUseClientMode(true);
     engine.setSSLParameters(dialling(engine.getSSLParameters()));
     return handler(engine);
@@ -89,20 +85,20 @@ final class PeerTls {
         (SSLSocket)
             context
                 .getSocketFactory()
-                .createSocket(connected, address.host(), address.port(), true);
+                .createSocket(connected, Hosts.canonical(address.host()), address.port(), true);
     socket.setSSLParameters(dialling(socket.getSSLParameters()));
     return socket;
   }
 
   private static SSLParameters dialling(SSLParameters parameters) {
     parameters.setProtocols(PROTOCOLS);
-    parameters.setEndpointIdentificationAlgorithm("HTTPS");
     return parameters;
   }
 
   private SslHandler handler(SSLEngine engine) {
     SslHandler handler = new SslHandler(engine, tasks);
-    handler.setHandshakeTimeoutMillis(timeout.toMillis());
+    // Dial and Acceptor have one deadline for both handshakes, and log it when it passes.
+    handler.setHandshakeTimeoutMillis(0);
     return handler;
   }
 
@@ -119,30 +115,38 @@ final class PeerTls {
     }
   }
 
-  /** As clients judge servers (RFC 6125), for which the JVM has this check. */
+  /** Whether a subject alternative name matches (RFC 6125), however either is spelled. */
   static boolean isFor(X509Certificate certificate, String host)
       throws CertificateParsingException {
-    if (certificate.getSubjectAlternativeNames() == null) {
-      return false;
-    }
-    byte[] ip = NetUtil.createByteArrayFromIpAddressString(host);
-    for (List<?> name : certificate.getSubjectAlternativeNames()) {
-      int type = (Integer) name.get(0);
-      if (ip == null
-          ? type == DNS_NAME && matches((String) name.get(1), host)
-          : type == IP_ADDRESS
-              && Arrays.equals(
-                  ip, NetUtil.createByteArrayFromIpAddressString((String) name.get(1)))) {
-        return true;
+    String wanted = Hosts.canonical(host);
+    InetAddress ip = Hosts.literal(wanted);
+    return ip == null
+        ? namesOf(certificate, DNS_NAME).stream().anyMatch(name -> matches(name, wanted))
+        : namesOf(certificate, IP_ADDRESS).stream().map(Hosts::literal).anyMatch(ip::equals);
+  }
+
+  /** The hosts that a certificate is for. */
+  static List<String> namesOf(X509Certificate certificate) throws CertificateParsingException {
+    List<String> names = namesOf(certificate, DNS_NAME);
+    names.addAll(namesOf(certificate, IP_ADDRESS));
+    return names;
+  }
+
+  private static List<String> namesOf(X509Certificate certificate, int type)
+      throws CertificateParsingException {
+    List<String> names = new ArrayList<>();
+    if (certificate.getSubjectAlternativeNames() != null) {
+      for (List<?> name : certificate.getSubjectAlternativeNames()) {
+        if (name.get(0).equals(type) && name.get(1) instanceof String text) {
+          names.add(Hosts.canonical(text));
+        }
       }
     }
-    return false;
+    return names;
   }
 
   /** A wildcard stands for the first label, and for nothing else. */
-  private static boolean matches(String pattern, String host) {
-    String wanted = host.toLowerCase(Locale.ROOT);
-    String name = pattern.toLowerCase(Locale.ROOT);
+  private static boolean matches(String name, String wanted) {
     if (!name.startsWith("*.")) {
       return name.equals(wanted);
     }
@@ -156,7 +160,7 @@ final class PeerTls {
       return "it does not speak TLS, and this member has certificates: give it some too";
     }
     String message = String.valueOf(failure.getMessage());
-    return message.contains("fatal alert")
+    return message.contains("fatal alert") && !message.contains("protocol_version")
         ? "TLS: it does not accept this member's certificate (" + message + ")"
         : "TLS: " + message;
   }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.TreeMap;
 
@@ -33,7 +34,13 @@ final class Question {
    */
   static Introduction ask(Address address, PeerTls tls, TransportOptions options)
       throws IOException {
-    return ask(address, address.resolveAll(), tls, options);
+    try {
+      return ask(address, options.resolver.resolve(address), tls, options);
+    } catch (UnknownHostException e) {
+      UnknownHostException named = new UnknownHostException("no such host: " + address.host());
+      named.initCause(e);
+      throw named;
+    }
   }
 
   static Introduction ask(
@@ -68,7 +75,7 @@ final class Question {
     } catch (MalformedMessageException | InvalidProtocolBufferException e) {
       throw new IOException(address + " does not answer as a peer: " + e.getMessage(), e);
     } catch (IOException e) {
-      throw new IOException("no answer from " + address + ": " + e.getMessage(), e);
+      throw new IOException("no answer from " + address + ": " + Failures.describe(e), e);
     }
   }
 

@@ -125,7 +125,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
   }
 
   private void send(byte[] message) {
-    channel.writeAndFlush(SnapshotFrames.frame(channel.alloc(), message));
+    channel.writeAndFlush(SnapshotFrames.frame(channel.alloc(), message), channel.voidPromise());
   }
 
   @Override
@@ -187,7 +187,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
       } else {
         onLoop(() -> begun(start));
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       onLoop(() -> fail(e));
     }
   }
@@ -241,7 +241,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
       } else {
         onLoop(this::written);
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       tell(e);
       onLoop(this::disconnect);
     }
@@ -258,7 +258,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
   private void commit() {
     try {
       sink.commit();
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       tell(e);
       return;
     }

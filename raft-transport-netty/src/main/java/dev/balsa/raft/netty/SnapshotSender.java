@@ -95,7 +95,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private long nanoTime() {
-    return channel.eventLoop().ticker().nanoTime();
+    return wiring.options().nanoTime.getAsLong();
   }
 
   private void watch() {
@@ -158,7 +158,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       long digest = source == null ? 0 : source.digest();
       boolean found = source != null;
       onLoop(() -> opened(found, digest));
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.error("cannot read the snapshot {} of group {}", id, group, e);
       onLoop(() -> refuse(SnapshotFrames.UNREADABLE));
     }
@@ -193,7 +193,9 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private ChannelFuture send(byte[] message) {
-    return channel.writeAndFlush(SnapshotFrames.frame(channel.alloc(), message));
+    return channel
+        .writeAndFlush(SnapshotFrames.frame(channel.alloc(), message))
+        .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
   }
 
   private void start(long offset) throws MalformedMessageException {
@@ -232,7 +234,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
         }
         done += read;
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       LOG.error("cannot go on sending a snapshot to member {}", peer, e);
       onLoop(() -> end(SnapshotFrames.CANNOT_GO_ON));
       return;
@@ -252,6 +254,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
             .writeInt(crc));
     channel
         .writeAndFlush(Unpooled.wrappedBuffer(bytes))
+        .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE)
         .addListener(written -> written(written.isSuccess(), bytes.length));
     readNext();
   }

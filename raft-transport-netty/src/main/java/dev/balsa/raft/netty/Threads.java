@@ -40,14 +40,14 @@ final class Threads {
   /**
    * Waits until all have ended; executors say so a moment too early.
    *
+   * @param deadline by {@link System#nanoTime}
    * @return the name of one that has not, or null
    */
-  String join(long timeoutSeconds) throws InterruptedException {
+  String join(long deadline) throws InterruptedException {
     List<Thread> waitedFor;
     synchronized (this) {
       waitedFor = List.copyOf(all);
     }
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
     for (Thread thread : waitedFor) {
       long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
       thread.join(Math.max(1, left));

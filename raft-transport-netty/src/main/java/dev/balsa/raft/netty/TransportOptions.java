@@ -4,9 +4,9 @@ package dev.balsa.raft.netty;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
 
 /**
  * The settings of a {@link NettyTransport}; all have defaults that suit a cluster in one data
@@ -25,14 +25,18 @@ public final class TransportOptions {
   Duration pingInterval = Duration.ofSeconds(1);
   Duration idleTimeout = Duration.ofSeconds(6);
   Duration reconnectMin = Duration.ofMillis(20);
-  Duration reconnectMax = Duration.ofSeconds(2);
+  Duration reconnectMax = Duration.ofSeconds(1);
   int snapshotChunkBytes = 256 << 10;
   int maxSnapshotTransfers = 8;
   int snapshotThreads = 2;
   Duration snapshotTimeout = Duration.ofSeconds(30);
 
-  /** Makes the sockets that dial. For tests, in which there are none to be had. */
-  ChannelFactory<Channel> sockets = NioSocketChannel::new;
+  /** Makes the sockets that dial; if no test has set it, start picks what fits the event loops. */
+  ChannelFactory<Channel> sockets;
+
+  // Replaced by tests.
+  NameResolver resolver = NameResolver.system();
+  LongSupplier nanoTime = System::nanoTime;
 
   TransportOptions() {}
 
@@ -44,8 +48,9 @@ public final class TransportOptions {
 
   /**
    * Works on these event loops instead of threads of its own: a Netty {@code EventLoop} or {@code
-   * EventLoopGroup}, of {@code NioIoHandler}. They are the caller's to shut down, once the
-   * transport is closed. What else runs there must not block: heartbeats would be late.
+   * EventLoopGroup} of Netty 4.1 or 4.2, for NIO, epoll, kqueue or io_uring. They are the caller's
+   * to shut down, once the transport is closed. What else runs there must not block: heartbeats
+   * would be late.
    *
    * @throws IllegalArgumentException if this executor is none
    */
@@ -126,7 +131,7 @@ public final class TransportOptions {
 
   /**
    * How long to wait before dialling again: doubles from {@code min} to {@code max}, and each wait
-   * is drawn from its upper half; default 20 ms and 2 s.
+   * is drawn from its upper half; default 20 ms and 1 s. Each dial resolves the peer's name again.
    */
   public TransportOptions reconnect(Duration min, Duration max) {
     if (max.compareTo(min) < 0) {

@@ -31,8 +31,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,6 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -897,8 +900,13 @@ class NettyTransportTest {
   }
 
   @Test
-  void aNameThatDoesNotExistIsTriedAgain() throws Exception {
-    NettyTransport transport = start();
+  void aNameThatDoesNotExistIsTriedAgain(@TempDir Path hosts) throws Exception {
+    NameResolver.Lookup unknown =
+        host -> {
+          throw new UnknownHostException(host);
+        };
+    NameResolver resolver = new NameResolver(hosts.resolve("none"), unknown, System::nanoTime);
+    NettyTransport transport = start(ONE, options -> options.resolver = resolver);
     transport.addPeer(2, "no-such-host.invalid:7001");
     awaitTrue(() -> peer(transport).failedConnects() >= 2);
   }

@@ -64,6 +64,7 @@ class SnapshotSenderTest {
     RecordingListener listener = new RecordingListener();
     listener.snapshot = LargeSource::new;
     TransportOptions options = new TransportOptions();
+    options.nanoTime = clock::nanoTime;
     Wiring wiring =
         new Wiring(
             options,
