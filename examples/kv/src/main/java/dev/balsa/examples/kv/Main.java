@@ -8,6 +8,7 @@ import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.MemberConfig;
 import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.StartException;
+import java.security.Security;
 import java.util.Arrays;
 import java.util.concurrent.CompletionException;
 import java.util.logging.Level;
@@ -23,6 +24,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    disableNameCache();
     String[] rest = args.length == 0 ? args : Arrays.copyOfRange(args, 1, args.length);
     if (args.length > 0 && args[0].equals("rejoin")) {
       System.exit(RejoinCommand.run(rest, System::getenv));
@@ -76,6 +78,22 @@ public final class Main {
       }
       // Not exit(), which would run the hook above and end with 0.
       Runtime.getRuntime().halt(tell(ending));
+    }
+  }
+
+  /**
+   * A member's name appears or moves when its container starts, so the JVM must not cache names.
+   * Must come before anything uses InetAddress. An operator's own settings are kept.
+   */
+  private static void disableNameCache() {
+    String found = "networkaddress.cache.ttl";
+    if (Security.getProperty(found) == null) {
+      Security.setProperty(found, System.getProperty("sun.net.inetaddr.ttl", "0"));
+    }
+    // The JDK ships with 10 in its java.security, which cannot be told from an operator's 10.
+    String unknown = "networkaddress.cache.negative.ttl";
+    if (Security.getProperty(unknown) == null || Security.getProperty(unknown).equals("10")) {
+      Security.setProperty(unknown, System.getProperty("sun.net.inetaddr.negative.ttl", "0"));
     }
   }
 

@@ -12,10 +12,16 @@ import java.util.TreeMap;
  * is.
  *
  * @param self the name of this one
- * @param peerUrls by name
+ * @param peerUrls by name, as they were written: the ids are hashes of this text
  * @param token tells clusters apart that have the same addresses
  */
 public record InitialCluster(String self, SortedMap<String, List<String>> peerUrls, String token) {
+  /**
+   * The Raft address of a single member that listens on any free port. Port 0 is no peer address,
+   * and this one says why it cannot be reached until its peer URLs are updated.
+   */
+  private static final String NO_FIXED_PORT = "no-fixed-peer-port.invalid:1";
+
   /** This member's id, if it is one of the first. */
   public long memberId() {
     return MemberId.ofFirst(peerUrls.get(self), token);
@@ -23,7 +29,7 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
 
   /** Where the others find it. */
   String address() {
-    return PeerUrls.address(peerUrls.get(self));
+    return PeerUrls.address(PeerUrls.normalized(peerUrls.get(self)));
   }
 
   /** Where this one finds the others. */
@@ -38,11 +44,47 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
   public Members members() {
     Members members = Members.none();
     for (Map.Entry<String, List<String>> member : peerUrls.entrySet()) {
-      List<String> urls = member.getValue();
+      List<String> urls = PeerUrls.normalized(member.getValue());
+      String address = hasNoFixedPort() ? NO_FIXED_PORT : PeerUrls.address(urls);
       members =
-          members.and(MemberId.ofFirst(urls, token), PeerUrls.address(urls), PeerUrls.note(urls));
+          members.and(MemberId.ofFirst(member.getValue(), token), address, PeerUrls.note(urls));
     }
     return members;
+  }
+
+  private boolean hasNoFixedPort() {
+    return peerUrls.size() == 1 && Url.parse(peerUrls.get(self).get(0)).port() == 0;
+  }
+
+  /**
+   * Why a new data directory must not be made for these members, with the remedy; null if it may.
+   *
+   * @param isStated whether the URLs were given as peer URLs, not derived from the listen URL
+   */
+  String problem(boolean isStated) {
+    if (!isStated && hasNoFixedPort()) {
+      return null;
+    }
+    for (Map.Entry<String, List<String>> member : peerUrls.entrySet()) {
+      for (String url : member.getValue()) {
+        String problem = PeerUrls.problemOf(url);
+        if (problem != null) {
+          return "the peer URL " + url + " of " + member.getKey() + ": " + problem;
+        }
+      }
+      for (Map.Entry<String, List<String>> earlier : peerUrls.headMap(member.getKey()).entrySet()) {
+        String shared = PeerUrls.firstShared(member.getValue(), earlier.getValue());
+        if (shared != null) {
+          return earlier.getKey()
+              + " and "
+              + member.getKey()
+              + " have the same address, "
+              + shared
+              + "; give each member a host or port of its own";
+        }
+      }
+    }
+    return null;
   }
 
   /** The ids of the first members, by name. */
@@ -54,6 +96,11 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
 
   /** The id of their cluster. */
   public long clusterId() {
-    return members().clusterId(token);
+    // Not members(), whose addresses are normalized: existing directories have this id.
+    Members written = Members.none();
+    for (List<String> urls : peerUrls.values()) {
+      written = written.and(MemberId.ofFirst(urls, token), PeerUrls.address(urls), "");
+    }
+    return written.clusterId(token);
   }
 }

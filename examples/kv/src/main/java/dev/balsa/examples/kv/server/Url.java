@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.Locale;
 
 /**
  * An address as flags give it: {@code http://host:port}, or {@code https://host:port} with TLS.
@@ -14,14 +15,16 @@ import java.net.URISyntaxException;
  */
 record Url(boolean isSecure, String host, int port) {
   /**
-   * Reads one.
+   * Reads one. White space around it and the case of its scheme do not matter; the host is kept as
+   * it is written.
    *
    * @throws IllegalArgumentException saying what is wrong with it
    */
   static Url parse(String text) {
     URI uri;
     try {
-      uri = new URI(text);
+      // URI takes no underscore in a host, but container platforms hand out such names.
+      uri = new URI(tidy(text).replace('_', 'x'));
     } catch (URISyntaxException e) {
       throw new IllegalArgumentException(
           "'" + text + "' is not a URL; http://HOST:PORT or https://HOST:PORT is expected", e);
@@ -39,11 +42,23 @@ record Url(boolean isSecure, String host, int port) {
       throw new IllegalArgumentException(
           "'" + text + "' is not of the form http://HOST:PORT or https://HOST:PORT");
     }
-    String host = uri.getHost();
+    int hostStart = uri.getScheme().length() + "://".length();
+    String host = tidy(text).substring(hostStart, hostStart + uri.getHost().length());
     if (host.startsWith("[")) {
       host = host.substring(1, host.length() - 1);
     }
     return new Url(isSecure, host, uri.getPort());
+  }
+
+  /**
+   * The text without white space around it, and with its scheme in lower case. Nothing else may
+   * change here: the ids of the first members and of their cluster are hashes of this text.
+   */
+  static String tidy(String text) {
+    String stripped = text.strip();
+    int schemeEnd = Math.max(0, stripped.indexOf("://"));
+    return stripped.substring(0, schemeEnd).toLowerCase(Locale.ROOT)
+        + stripped.substring(schemeEnd);
   }
 
   /** Whether it stands for all addresses of a machine: to listen there makes sense, no more. */
