@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** The application for the runs on the module path. */
+module consumer {
+  requires dev.balsa.raft.netty;
+  requires dev.balsa.raft.wal;
+  requires io.netty.common;
+  requires io.netty.transport;
+}
