@@ -190,6 +190,50 @@ public final class RawNode {
   }
 
   /**
+   * Why {@link #proposeMembership} would refuse this change now. Changes nothing.
+   *
+   * @return null if it would be accepted
+   */
+  public Refusal checkMembership(MembershipChange change) {
+    return raft.requests().checkMembership(change);
+  }
+
+  /**
+   * The incarnation of the member that was removed under this id during this member's current
+   * leadership. If the id is added again without an incarnation, this leader ignores that data
+   * directory, because it cannot distinguish its new messages from delayed ones.
+   *
+   * @return 0 if there is none, or this member does not lead
+   */
+  public long formerIncarnation(long id) {
+    return raft.requests().formerIncarnation(id);
+  }
+
+  /**
+   * Appends the current configuration with a higher {@linkplain
+   * dev.balsa.raft.model.Membership#featureLevel() feature level}; ends as {@link
+   * #proposeMembership} does. The caller must have checked that every member supports the level.
+   */
+  public ProposeResult raiseFeatureLevel(int level) {
+    raft.wake();
+    ProposeResult result = raft.requests().raiseFeatureLevel(level);
+    if (trace != null) {
+      trace.on(new TraceEvent.MembershipProposed(result));
+    }
+    return result;
+  }
+
+  /**
+   * Sets the feature level that all founders of a new cluster support, 0 by default. As leader,
+   * this member writes it into the configuration that binds their incarnations, so a new cluster
+   * needs no extra entry for it. To be set back to 0 once they are bound.
+   */
+  public void setFoundingFeatureLevel(int level) {
+    raft.wake();
+    raft.settings().foundingFeatureLevel(level);
+  }
+
+  /**
    * Ends a joint configuration that does not end by itself.
    *
    * @param expected the id of the joint configuration; null for whichever is in force

@@ -76,7 +76,8 @@ final class IncarnationBinding {
             member.memberId().incarnation() == 0
                 ? member.bound(incarnationOf(member.id()))
                 : member);
-    return membership.withMembers(members);
+    int level = Math.max(membership.featureLevel(), raft.settings().foundingFeatureLevel());
+    return membership.withMembers(members).withFeatureLevel(level);
   }
 
   private long incarnationOf(long id) {

@@ -5,7 +5,6 @@ import dev.balsa.raft.membership.Changer;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
-import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.MembershipCodec;
@@ -56,28 +55,53 @@ final class Reconfiguration {
   // ---------------------------------------------------------------- what is asked
 
   ProposeResult propose(MembershipChange change) {
+    Refusal refusal = check(change);
+    return refusal != null
+        ? ProposeResult.refused(refusal)
+        : ProposeResult.accepted(append(Changer.change(raft.membership(), change).membership()));
+  }
+
+  /** Why this change would be refused now, or null. */
+  Refusal check(MembershipChange change) {
     if (raft.isStorageFull()) {
       // What the configuration needs to come to rest is exempt; a new change would only begin
       // another round of what has no room.
-      return ProposeResult.refused(raft.refusal(Reason.STORAGE_FULL));
+      return LimitRefusals.leaderDiskFull(raft);
     }
     Membership current = raft.membership();
     Refusal refusal = refusalNow(change.expected());
     if (refusal != null) {
-      return ProposeResult.refused(refusal);
+      return refusal;
     }
     Changer.Result result = Changer.change(current, change);
     if (result.isRefused()) {
-      return ProposeResult.refused(raft.refusal(result.reason(), result.problem()));
+      return raft.refusal(result.reason(), result.problem());
     }
     for (MembershipChange.Step step : change.steps()) {
       if (step instanceof MembershipChange.Promote && !isCaughtUp(step.id())) {
         // As a voter it would be counted on at once: commits could wait for it to catch up.
-        return ProposeResult.refused(
-            raft.refusal(Reason.LEARNER_BEHIND, "member " + MemberId.text(step.id())));
+        return LimitRefusals.learnerBehind(raft, replicator.find(step.id()));
       }
     }
-    return ProposeResult.accepted(append(result.membership()));
+    return null;
+  }
+
+  ProposeResult raiseFeatureLevel(int level) {
+    Membership current = raft.membership();
+    Refusal refusal = refusalNow(null);
+    if (refusal == null && level <= current.featureLevel()) {
+      // What was written at a level stays in logs and snapshots, so the level never falls.
+      String detail = "the feature level is " + current.featureLevel() + ", not below " + level;
+      refusal = raft.refusal(Reason.INVALID_CHANGE, detail);
+    }
+    return refusal != null
+        ? ProposeResult.refused(refusal)
+        : ProposeResult.accepted(append(current.withFeatureLevel(level)));
+  }
+
+  /** The data directory that left under this id during this leadership; 0 if none is known. */
+  long formerIncarnation(long id) {
+    return replicator.formerIncarnation(id);
   }
 
   ProposeResult leaveJoint(EntryId expected) {

@@ -150,6 +150,10 @@ final class Replicator {
         && departed.incarnationOf(member.id()) == member.incarnation();
   }
 
+  long formerIncarnation(long id) {
+    return departed.incarnationOf(id);
+  }
+
   /** Whether what a peer without a vote lacks would fit into one AppendEntries. */
   boolean lacksLittle(Progress peer) {
     RaftLog log = raft.log();

@@ -64,6 +64,27 @@ public final class Requests {
         : ProposeResult.refused(notLeader());
   }
 
+  /** Why this change would be refused now, or null. */
+  public Refusal checkMembership(MembershipChange change) {
+    return raft.role() instanceof Leader leading
+        ? leading.reconfiguration().check(change)
+        : notLeader();
+  }
+
+  /** Appends the current configuration at a higher feature level. */
+  public ProposeResult raiseFeatureLevel(int level) {
+    return raft.role() instanceof Leader leading
+        ? leading.reconfiguration().raiseFeatureLevel(level)
+        : ProposeResult.refused(notLeader());
+  }
+
+  /** The data directory that left under this id while this member led; 0 if none is known. */
+  public long formerIncarnation(long id) {
+    return raft.role() instanceof Leader leading
+        ? leading.reconfiguration().formerIncarnation(id)
+        : 0;
+  }
+
   /** Ends a joint configuration. */
   public ProposeResult leaveJoint(EntryId expected) {
     return raft.role() instanceof Leader leading

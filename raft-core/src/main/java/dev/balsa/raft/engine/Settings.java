@@ -16,6 +16,7 @@ public final class Settings {
 
   private int maxInflightAppends;
   private long maxInflightBytes;
+  private int foundingFeatureLevel;
 
   Settings(Raft raft) {
     this.raft = raft;
@@ -29,6 +30,7 @@ public final class Settings {
     copy.storageFull = storageFull;
     copy.maxInflightAppends = maxInflightAppends;
     copy.maxInflightBytes = maxInflightBytes;
+    copy.foundingFeatureLevel = foundingFeatureLevel;
     return copy;
   }
 
@@ -36,6 +38,7 @@ public final class Settings {
     sink.put(storageFull);
     sink.put(maxInflightAppends);
     sink.put(maxInflightBytes);
+    sink.put(foundingFeatureLevel);
   }
 
   boolean isStorageFull() {
@@ -45,6 +48,15 @@ public final class Settings {
   /** Whether the disk has no room for commands. What keeps the cluster alive is still written. */
   public void storageFull(boolean full) {
     storageFull = full;
+  }
+
+  int foundingFeatureLevel() {
+    return foundingFeatureLevel;
+  }
+
+  /** The feature level that the entry that binds incarnations raises the configuration to. */
+  public void foundingFeatureLevel(int level) {
+    foundingFeatureLevel = level;
   }
 
   /** An empty window for a peer. */

@@ -97,6 +97,12 @@ public record Membership(
         id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel);
   }
 
+  /** The same configuration at this feature level. */
+  public Membership withFeatureLevel(int featureLevel) {
+    return new Membership(
+        id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel);
+  }
+
   public boolean isJoint() {
     return !outgoingVoters.isEmpty();
   }

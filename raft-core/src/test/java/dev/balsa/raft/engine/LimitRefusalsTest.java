@@ -3,6 +3,8 @@ package dev.balsa.raft.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.testkit.CoreCluster;
@@ -42,6 +44,19 @@ class LimitRefusalsTest {
     assertThat(leader.propose("a").refusal().detail()).endsWith("free disk space on member 2");
     leader.raw().storageFull(true);
     assertThat(leader.propose("a").refusal().detail()).startsWith("the leader's disk is full");
+  }
+
+  @Test
+  void learnerBehindNamesItsIndexOrItsSilence() {
+    cluster.change(1, MembershipChange.none().addLearner(Member.of(4, "")));
+    cluster.settle();
+    MembershipChange promote = MembershipChange.none().promote(4);
+    assertThat(leader.change(promote).refusal().detail())
+        .startsWith("member 4 has acknowledged index 0 of 2;")
+        .contains("maxBytesPerAppend=1048576");
+    cluster.tickAll(12);
+    assertThat(leader.change(promote).refusal().detail())
+        .isEqualTo("member 4 has not answered within electionTicks=10");
   }
 
   @Test
