@@ -7,7 +7,6 @@ import dev.balsa.raft.message.ProposeResponse;
 import dev.balsa.raft.message.ReadIndexResponse;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.ForwardState;
-import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.ReadState;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -31,6 +30,7 @@ final class GroupClients<R> {
   private final PendingReads reads;
   private final Transfers transfers;
   private final PendingMemberships changes;
+  private final MembershipChanges checks;
 
   /** Before this tick nobody's time is over; of no meaning while nobody waits. */
   private long earliestDeadline;
@@ -48,16 +48,23 @@ final class GroupClients<R> {
     this.reads = new PendingReads(parts, raw, endings);
     this.transfers = new Transfers(raw, endings);
     this.changes = new PendingMemberships(parts, raw, endings);
+    this.checks =
+        new MembershipChanges(
+            new CheckedRequest.Context(parts, raw, endings, changes, reads::probe), group.host());
   }
 
   /** Whether nobody waits. */
   boolean isIdle() {
-    return proposer.isIdle() && reads.isIdle() && transfers.isIdle() && changes.isIdle();
+    return proposer.isIdle()
+        && reads.isIdle()
+        && transfers.isIdle()
+        && changes.isIdle()
+        && checks.isIdle();
   }
 
   /** Whether something waits that is tried, or looked at, anew with each tick. */
   boolean needsEachTick() {
-    return proposer.isHeld() || reads.isHeld() || !transfers.isIdle();
+    return proposer.isHeld() || reads.isHeld() || !transfers.isIdle() || !checks.isIdle();
   }
 
   /** The tick at which somebody's time may be over; never too late, and too early at times. */
@@ -126,14 +133,17 @@ final class GroupClients<R> {
       Refusal refusal = gone();
       endings.end(() -> request.refuse(refusal));
     } else {
-      changes.onAnswer(request, guarded(request, () -> change(request)));
+      guarded(request, () -> submit(request));
+      // What is asked later goes after it, if it can be appended at once.
+      checks.advance();
     }
   }
 
-  private ProposeResult change(MembershipRequest request) {
+  private Void submit(MembershipRequest request) {
     // What was asked before goes before.
     proposer.flush();
-    return request.propose(raw);
+    request.submitTo(checks);
+    return null;
   }
 
   /** Asks the core for this request, which no list holds until that has answered. */
@@ -182,6 +192,7 @@ final class GroupClients<R> {
     }
     proposer.flush();
     reads.flush();
+    checks.advance();
   }
 
   private void refuseUnsent(Refusal refusal) {
@@ -193,6 +204,7 @@ final class GroupClients<R> {
 
   /** A peer has sent this, and the core has seen it. */
   void onMessage(Message message) {
+    checks.onMessage(message);
     if (link == null || message.from() != followed) {
       return;
     }
@@ -282,6 +294,7 @@ final class GroupClients<R> {
     proposer.stop(refusal);
     reads.stop(refusal);
     transfers.stop(refusal);
+    checks.stop(refusal);
     changes.stop();
     endings.flush();
     return refusal;

@@ -225,10 +225,14 @@ final class GroupEventLog {
     StringJoiner all = new StringJoiner(", ", "[", "]");
     for (long id : ids.toArray()) {
       Member member = membership.member(id);
-      // An address is a user's text, and must not forge a line of the log.
-      all.add(member.memberId() + "=" + Members.addressOf(member).replaceAll("\\p{Cc}", "?"));
+      all.add(member.memberId() + "=" + printable(Members.addressOf(member)));
     }
     return all.toString();
+  }
+
+  /** An address is a user's text, and must not forge a line of the log. */
+  static String printable(String address) {
+    return address.replaceAll("\\p{Cc}", "?");
   }
 
   private void info(String event) {

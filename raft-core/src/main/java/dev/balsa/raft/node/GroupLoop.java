@@ -5,6 +5,7 @@ import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -39,6 +40,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
   private final ReadyWork<R> work;
   private final SelfWatch self;
   private final GroupEventLog events;
+  private final FoundingLevel foundingLevel;
   private final RequestGate requestGate;
   private final RequestGate messageGate;
   private final TaskQueue messages = new TaskQueue();
@@ -79,6 +81,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     this.work = new ReadyWork<>(parts, this, raw, applier);
     this.self = self;
     this.events = new GroupEventLog(status);
+    this.foundingLevel = new FoundingLevel(parts, raw, status);
     this.requestGate =
         new RequestGate(parts.gate, parts.options.inboxCapacity(), parts.options.inboxBytes());
     this.messageGate = peers.share();
@@ -129,6 +132,11 @@ final class GroupLoop<R> extends TickWheel.Timer {
       isStatusAsked = true;
     }
     return isOut() ? Statuses.stopped(status) : status;
+  }
+
+  /** The current configuration as of the last turn. For any thread. */
+  Membership membership() {
+    return status.membership();
   }
 
   /** Hands over what a worker has done. For any thread. */
@@ -226,7 +234,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
       return;
     }
     Message message = taken.message;
-    raw.step(message);
+    raw.stepNoCopy(message);
     self.onMessage(message);
     events.onMessage(message);
     clients.onMessage(message);
@@ -344,12 +352,13 @@ final class GroupLoop<R> extends TickWheel.Timer {
     if (isOut()) {
       return 0;
     }
+    foundingLevel.update();
     passTime();
     clients.flush();
     if (!raw.hasReady()) {
       return 0;
     }
-    ready = raw.ready();
+    ready = raw.readyNoCopy();
     if (ready.membership() != null) {
       parts.peers.onMembership(id(), ready.membership());
     }

@@ -2,9 +2,11 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -35,7 +37,7 @@ final class GroupStart {
           throw unknown("the data directory of member " + self + " knows nothing of group ", group);
         }
         members.requireAddresses(transport);
-        Membership first = members.membership();
+        Membership first = members.normalized(transport).membership();
         if (!first.contains(self.id())) {
           throw new IllegalStateException(
               "member "
@@ -103,6 +105,7 @@ final class GroupStart {
       log = RecoveredLog.fresh(first);
     }
     requireOwnDirectory(id, identity.member(), log.snapshot().membership());
+    requireSupportedLevel(id, log);
     GroupHealth health = new GroupHealth(parts, id);
     GroupApplier<R> applier = new GroupApplier<>(parts, worker, health, machine);
     applier.restoreFrom(log.snapshot().id());
@@ -117,6 +120,24 @@ final class GroupStart {
     GroupLoop<R> group = new GroupLoop<>(parts, loop, health, gate, raw, applier, self);
     applier.reportTo(group);
     return group;
+  }
+
+  /** A release must not apply, or vote on, a log that may hold what it cannot read. */
+  private static void requireSupportedLevel(long id, RecoveredLog log) {
+    int level = log.snapshot().membership().featureLevel();
+    for (Entry entry : log.configurations()) {
+      level = Math.max(level, MembershipCodec.decode(entry.id(), entry.data()).featureLevel());
+    }
+    if (level > RaftHost.supportedFeatureLevel()) {
+      throw new IllegalStateException(
+          "group "
+              + id
+              + " is at feature level "
+              + level
+              + " and this release supports level "
+              + RaftHost.supportedFeatureLevel()
+              + "; start the member with the newer release again");
+    }
   }
 
   /**

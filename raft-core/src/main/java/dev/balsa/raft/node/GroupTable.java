@@ -28,6 +28,10 @@ final class GroupTable {
     return ids.length;
   }
 
+  List<GroupLoop<?>> all() {
+    return groups;
+  }
+
   /** The group with this id, null if there is none. */
   GroupLoop<?> find(long id) {
     int at = Arrays.binarySearch(ids, id);

@@ -37,6 +37,7 @@ final class HostParts {
   final RequestGate localReads;
 
   final PeerDirectory peers;
+  final PeerReports reports = new PeerReports();
   final AgentThreads threads = new AgentThreads();
 
   /** How many groups were added and have not failed. */

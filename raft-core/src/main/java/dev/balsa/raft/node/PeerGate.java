@@ -3,7 +3,9 @@ package dev.balsa.raft.node;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.BootEpochs.Start;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
@@ -148,9 +150,37 @@ final class PeerGate implements Transport.Listener {
           start.epoch() < seen.epoch() ? "an older copy" : "a copy that another one runs beside");
       return new RefusedHandshake(HandshakeRefusal.OLDER_COPY, seen.epoch(), seen.mark());
     }
+    parts.reports.record(from, handshake.featureLevel());
+    int required = requiredFeatureLevel(from.id());
+    if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
+      // It could not read what the group may have written since the level was raised.
+      LOG.warn(
+          "refused member {}: it supports feature level {} and its group is at level {}; upgrade it",
+          from,
+          handshake.featureLevel(),
+          required);
+      return RefusedHandshake.of(HandshakeRefusal.NO_COMMON_VERSION);
+    }
     hasCompany = true;
     parts.control.add(Task.of(() -> parts.peers.onConnected(from.id(), handshake.address())));
     return null;
+  }
+
+  /** The highest feature level of the groups that this peer is a member of. */
+  private int requiredFeatureLevel(long peer) {
+    int level = 0;
+    for (GroupLoop<?> group : parts.groups.all()) {
+      Membership membership = group.membership();
+      if (membership.contains(peer)) {
+        level = Math.max(level, membership.featureLevel());
+      }
+    }
+    return level;
+  }
+
+  @Override
+  public int featureLevel() {
+    return RaftHost.supportedFeatureLevel();
   }
 
   @Override
@@ -178,13 +208,19 @@ final class PeerGate implements Transport.Listener {
     return switch (refused.reason()) {
       // A new cluster binds its members' directories only when all have been heard. Were that
       // waited for, one wrong address in a change of membership could stop its leader.
-      case WRONG_CLUSTER -> !belongs() && !hasCompany;
+      case WRONG_CLUSTER -> !belongs() && !hasCompany && !isOnlyVoter();
       case WRONG_INCARNATION -> !belongs();
       // No more starts were seen than this one is: it was a handshake of an earlier run that was
       // refused, because this run had connected before it arrived. That says nothing against us.
       case OLDER_COPY -> ownStart().isOutdatedBy(seen(refused));
       case NOT_FOR_ME, NO_COMMON_VERSION, NOT_ALLOWED -> false;
     };
+  }
+
+  /** Then this member is its cluster, and a refusal can only come from a mistyped address. */
+  private boolean isOnlyVoter() {
+    IdSet self = IdSet.of(parts.identity.member().id());
+    return parts.groups.all().stream().anyMatch(group -> group.membership().voters().equals(self));
   }
 
   private Start ownStart() {

@@ -44,8 +44,23 @@ final class PendingMemberships {
       request.entry = result.first();
       waiting.add(request);
     } else {
-      endings.end(() -> request.refuse(result.refusal()));
+      refuse(request, result.refusal());
     }
+  }
+
+  private void refuse(MembershipRequest request, Refusal refusal) {
+    if (request.leftBehind == null) {
+      endings.end(() -> request.refuse(refusal));
+    } else {
+      // A refusal would promise that nothing has changed.
+      endUnknown(request, new RefusedException(refusal).getMessage());
+    }
+  }
+
+  private void endUnknown(MembershipRequest request, String why) {
+    String message = request.leftBehind == null ? why : why + "; " + request.leftBehind;
+    parts.metrics.outcomesUnknown.add(1);
+    endings.end(() -> request.endUnknown(message));
   }
 
   /** These entries are committed. */
@@ -64,7 +79,7 @@ final class PendingMemberships {
     if (entry.term() > request.entry.term() && entry.index() <= request.entry.index()) {
       // The terms of a log never fall, so no log that holds this one holds the request's.
       Refusal refusal = new Refusal(Refusal.Reason.LEADER_CHANGED, raw.status().leader());
-      endings.end(() -> request.refuse(refusal));
+      refuse(request, refusal);
       return true;
     }
     if (entry.type() != EntryType.CONFIGURATION || entry.index() < request.entry.index()) {
@@ -98,8 +113,7 @@ final class PendingMemberships {
         request -> {
           boolean ends = which.test(request);
           if (ends) {
-            parts.metrics.outcomesUnknown.add(1);
-            endings.end(() -> request.endUnknown(why));
+            endUnknown(request, why);
           }
           return ends;
         });

@@ -82,6 +82,14 @@ public final class RaftHost {
     return new Builder(clock);
   }
 
+  /**
+   * The highest {@linkplain dev.balsa.raft.model.Membership#featureLevel() feature level} that this
+   * release of the library supports. See {@link RaftNode#raiseFeatureLevel}.
+   */
+  public static int supportedFeatureLevel() {
+    return 1;
+  }
+
   /** Who this member is. */
   public MemberId self() {
     return parts.identity.member();

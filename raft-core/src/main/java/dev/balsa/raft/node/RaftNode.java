@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
-import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.threads.HostThreads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -182,13 +180,55 @@ public final class RaftNode<R> implements AutoCloseable {
    * and the answer of any other member names it, so it is not forwarded. Whoever tries again should
    * say which configuration is to be changed ({@link MembershipChange#expecting}), lest the change
    * be made twice.
+   *
+   * <p>The leader first checks that members that answer it now form a quorum after the change; a
+   * member whose address changes does not count. If the quorum needs voters that the change adds,
+   * they are added as learners and promoted when they have caught up, all within this call. If one
+   * of them makes no progress for the request timeout, or needs more than 60 timeouts, they are
+   * removed again and the call is refused with {@code LEARNER_BEHIND}. If leadership is lost
+   * meanwhile, the outcome is unknown and they may remain learners. Any other change without a
+   * reachable quorum is refused with {@code INVALID_CHANGE}, and so is adding a member that this
+   * leader has removed, unless its {@linkplain dev.balsa.raft.model.Member#bound incarnation} is
+   * stated.
    */
   public CompletableFuture<Membership> changeMembership(MembershipChange change) {
-    String problem = Members.problemOf(change, parts.transport);
+    return changeMembership(change, false);
+  }
+
+  /**
+   * As {@link #changeMembership}, but appends the change without checking who is reachable, and
+   * cancels a change that is still being checked. <b>If the new voters do not reach a quorum, the
+   * group stops serving until they do, and the change cannot be taken back.</b>
+   */
+  public CompletableFuture<Membership> forceMembershipChange(MembershipChange change) {
+    return changeMembership(change, true);
+  }
+
+  private CompletableFuture<Membership> changeMembership(MembershipChange given, boolean force) {
+    String problem = Members.problemOf(given, parts.transport);
     if (problem != null) {
       return refuse(newFuture(), new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), problem));
     }
-    return changeMembership(raw -> raw.proposeMembership(change));
+    MembershipChange change = Members.normalized(given, parts.transport);
+    return reconfigure(
+        force
+            ? (changes, request) -> changes.force(request, change)
+            : (changes, request) -> changes.change(request, change));
+  }
+
+  /**
+   * Raises the group's {@linkplain Membership#featureLevel() feature level} to {@link
+   * RaftHost#supportedFeatureLevel}. Call it on the leader when all members have been upgraded and
+   * no rollback is planned: from then on members of an older release are refused. A new cluster
+   * starts at the highest level that its founders share, and needs no call.
+   *
+   * <p>Completes with the committed configuration, also if it had that level already. Refused with
+   * {@code INVALID_CHANGE}, naming the members, unless every voter and learner answers within an
+   * election timeout and supports the level; otherwise it fails as {@link #changeMembership} does.
+   * Safe to repeat.
+   */
+  public CompletableFuture<Membership> raiseFeatureLevel() {
+    return reconfigure(MembershipChanges::raiseFeatureLevel);
   }
 
   /**
@@ -199,10 +239,11 @@ public final class RaftNode<R> implements AutoCloseable {
    *     whichever is in force
    */
   public CompletableFuture<Membership> leaveJoint(EntryId expected) {
-    return changeMembership(raw -> raw.leaveJoint(expected));
+    return reconfigure((changes, request) -> changes.leaveJoint(request, expected));
   }
 
-  private CompletableFuture<Membership> changeMembership(Function<RawNode, ProposeResult> action) {
+  private CompletableFuture<Membership> reconfigure(
+      BiConsumer<MembershipChanges, MembershipRequest> action) {
     HostFuture<Membership> future = newFuture();
     if (!loop.requestGate().maybeEnter(0)) {
       return refuseAsOverloaded(future, loop.requestGate());

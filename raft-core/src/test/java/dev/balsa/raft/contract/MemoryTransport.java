@@ -34,6 +34,7 @@ public final class MemoryTransport implements Transport {
   private final Map<Long, SnapshotReceiver> unanswered = new ConcurrentHashMap<>();
 
   private volatile boolean answersNoFetch;
+  private volatile Integer reportedFeatureLevel;
   private List<Queued> queued = new ArrayList<>();
   private volatile LogIdentity self;
   private volatile Listener listener;
@@ -181,7 +182,7 @@ public final class MemoryTransport implements Transport {
         return there;
       }
     }
-    RefusedHandshake refused = there.judge(self, listener, id);
+    RefusedHandshake refused = there.judge(handshake(id));
     if (refused != null) {
       listener.onRefused(id.id(), refused);
       return null;
@@ -198,14 +199,33 @@ public final class MemoryTransport implements Transport {
     callers.put(id, caller);
   }
 
-  private RefusedHandshake judge(LogIdentity from, Listener sender, MemberId to) {
+  /** From now on this member's handshakes state this feature level, as another release would. */
+  public void reportFeatureLevel(int level) {
+    reportedFeatureLevel = level;
+  }
+
+  /** Connects to a known peer now, rather than with the first message. */
+  public void connectTo(long id) {
+    connect(peer(id), new MemberId(id, 0));
+  }
+
+  private Handshake handshake(MemberId to) {
+    Handshake own = Handshake.of(self, listener, to);
+    Integer level = reportedFeatureLevel;
+    return level == null
+        ? own
+        : new Handshake(
+            own.clusterId(), own.from(), to, own.bootEpoch(), own.bootMark(), own.address(), level);
+  }
+
+  private RefusedHandshake judge(Handshake from) {
     if (from.clusterId() != self.clusterId()) {
       return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
     }
-    if (!to.matches(self.member())) {
+    if (!from.to().matches(self.member())) {
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
     }
-    return listener.onHandshake(Handshake.of(from, sender, to));
+    return listener.onHandshake(from);
   }
 
   @Override

@@ -150,7 +150,7 @@ class MembershipStoryTest {
     cluster.tickUntil(() -> settledLeader() == leaving);
     cluster.cutOff(4);
     CompletableFuture<Membership> removal =
-        leaving.node().changeMembership(MembershipChange.none().remove(4));
+        leaving.node().forceMembershipChange(MembershipChange.none().remove(4));
     cluster.settle();
     assertThat(removal).isNotDone();
     cluster.crash(4);

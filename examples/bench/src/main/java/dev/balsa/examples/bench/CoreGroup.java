@@ -51,7 +51,7 @@ final class CoreGroup {
 
   /** Appends these commands at the leader. */
   void propose(List<byte[]> commands) {
-    ProposeResult result = leader.raw.propose(commands);
+    ProposeResult result = leader.raw.proposeNoCopy(commands);
     if (!result.isAccepted()) {
       throw new BenchException("the leader refused: " + result.refusal());
     }
@@ -64,7 +64,7 @@ final class CoreGroup {
       moves = false;
       for (Node node : nodes) {
         while (node.raw.hasReady()) {
-          node.turn(node.raw.ready());
+          node.turn(node.raw.readyNoCopy());
           moves = true;
         }
       }
@@ -73,7 +73,7 @@ final class CoreGroup {
       arriving = stepped;
       for (int i = 0; i < stepped.size(); i++) {
         Message message = stepped.get(i);
-        nodes[(int) message.to() - 1].raw.step(message);
+        nodes[(int) message.to() - 1].raw.stepNoCopy(message);
         messages++;
         moves = true;
       }
