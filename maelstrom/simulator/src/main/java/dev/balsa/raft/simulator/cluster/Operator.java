@@ -110,6 +110,7 @@ public final class Operator<R> {
 
   private final World<R> world;
   private final Chance chance;
+  private final Chance forcing;
   private final List<Request> requests = new ArrayList<>();
 
   /** Those who are to join by the plan that is being made. */
@@ -125,10 +126,12 @@ public final class Operator<R> {
   private final TreeSet<Long> kept = new TreeSet<>();
 
   private Runnable onNextElection;
+  private int featureLevel;
 
   Operator(World<R> world) {
     this.world = world;
     this.chance = world.chance().fork("operator");
+    this.forcing = world.chance().fork("forcing");
   }
 
   public void begin() {
@@ -235,8 +238,16 @@ public final class Operator<R> {
     }
   }
 
-  /** Asks the leader for this change, if the cluster can bear it. */
+  /**
+   * Asks the leader for this change, if the cluster can bear it. Half of all changes are forced, so
+   * that the core also meets configurations whose quorum is unreachable for a while.
+   */
   public boolean carryOut(MembershipPlan plan, Chance chance) {
+    return carryOut(plan, chance, forcing.oneIn(2));
+  }
+
+  /** The same, with or without the host's check that a quorum stays reachable. */
+  public boolean carryOut(MembershipPlan plan, Chance chance, boolean force) {
     SimulatedMember<R> leader = world.leader();
     Request request = new Request(plan, leader.view());
     invited.clear();
@@ -250,7 +261,35 @@ public final class Operator<R> {
     ask(
         leader,
         request,
-        node -> node.changeMembership(chance.oneIn(4) ? change.leavingExplicitly() : change));
+        node -> {
+          MembershipChange asked = chance.oneIn(4) ? change.leavingExplicitly() : change;
+          return force ? node.forceMembershipChange(asked) : node.changeMembership(asked);
+        });
+    return true;
+  }
+
+  /**
+   * Asks the leader to double the voters with members that never start. The host has to refuse: a
+   * success is a violation, and so is the stall that such a configuration would cause.
+   */
+  public boolean addAbsentVoters() {
+    SimulatedMember<R> leader = world.leader();
+    if (leader == null) {
+      return false;
+    }
+    Membership current = leader.view().membership();
+    MembershipPlan plan = new MembershipPlan(current);
+    for (int i = 0; i < current.voters().size(); i++) {
+      SimulatedMember<R> absent = world.hire();
+      if (absent == null) {
+        return false;
+      }
+      world.dismiss(absent);
+      plan.addVoter(Member.of(absent.id(), World.addressOf(absent.id())));
+    }
+    MembershipChange change = plan.change().expecting(current.id());
+    Request unchanged = new Request(new MembershipPlan(current), leader.view());
+    ask(leader, unchanged, node -> node.changeMembership(change));
     return true;
   }
 
@@ -287,6 +326,11 @@ public final class Operator<R> {
   private void look() {
     world.scheduler().after(LOOK_NANOS, this::look);
     requests.removeIf(Request::isDecided);
+    int level = configurations().committed().featureLevel();
+    if (level < featureLevel) {
+      world.verdict().violated(Property.OUTCOMES, "the feature level fell to " + level);
+    }
+    featureLevel = level;
     for (long id : turnedAway) {
       if (configurations().committed().contains(id)) {
         world

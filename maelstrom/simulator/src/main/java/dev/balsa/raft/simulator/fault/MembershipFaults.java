@@ -15,6 +15,7 @@ public final class MembershipFaults {
   private static final int MAX_GROWTH = 2;
 
   private static final int MAX_STEPS = 4;
+  private static final int MAX_ABSENT = 3;
   private static final long NOBODY = 1_000_000;
 
   private MembershipFaults() {}
@@ -138,6 +139,12 @@ public final class MembershipFaults {
     SimulatedMember<?> asked = world.anyMember(chance);
     if (!asked.isUp() || asked.disk().isForeign()) {
       return null;
+    }
+    if (chance.oneIn(4)) {
+      return asked.run(() -> asked.node().raiseFeatureLevel()) ? Fault.BY_ITSELF : null;
+    }
+    if (chance.oneIn(4) && asked.view().membership().voters().size() <= MAX_ABSENT) {
+      return world.operator().addAbsentVoters() ? Fault.BY_ITSELF : null;
     }
     MembershipPlan plan = new MembershipPlan(asked.view().membership());
     if (chance.oneIn(4)) {

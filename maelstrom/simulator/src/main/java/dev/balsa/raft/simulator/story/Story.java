@@ -99,7 +99,7 @@ abstract class Story {
   }
 
   final boolean carryOut(MembershipPlan plan) {
-    return world.operator().carryOut(plan, chance);
+    return world.operator().carryOut(plan, chance, true);
   }
 
   /** One of these members of whom this holds, 0 if there is none. */
