@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv;
 
 import dev.balsa.examples.kv.backup.SnapshotCommand;
+import dev.balsa.examples.kv.rejoin.FeatureLevelCommand;
 import dev.balsa.examples.kv.rejoin.RejoinCommand;
 import dev.balsa.examples.kv.server.Ending;
 import dev.balsa.examples.kv.server.KvMember;
@@ -28,6 +29,9 @@ public final class Main {
     String[] rest = args.length == 0 ? args : Arrays.copyOfRange(args, 1, args.length);
     if (args.length > 0 && args[0].equals("rejoin")) {
       System.exit(RejoinCommand.run(rest, System::getenv));
+    }
+    if (args.length > 0 && args[0].equals("feature-level")) {
+      System.exit(FeatureLevelCommand.run(rest));
     }
     if (args.length > 0 && args[0].equals("snapshot")) {
       System.exit(SnapshotCommand.run(rest, System::getenv));

@@ -100,7 +100,7 @@ public final class KvMachine implements StateMachine<Result> {
     store.write(
         writer -> {
           for (int i = 0; i < results.length; i++) {
-            results[i] = apply(batch.command(i), batch.index(i), writer, batch.isAwaited(i));
+            results[i] = apply(batch.commandNoCopy(i), batch.index(i), writer, batch.isAwaited(i));
           }
         });
     if (store.state().compactRevision() != compacted) {
@@ -118,7 +118,7 @@ public final class KvMachine implements StateMachine<Result> {
   @Override
   public boolean mayTakeLong(Batch<Result> batch) {
     for (int i = 0; i < batch.size(); i++) {
-      if (Command.mayTakeLong(batch.command(i))) {
+      if (Command.mayTakeLong(batch.commandNoCopy(i))) {
         return true;
       }
     }

@@ -4,6 +4,9 @@ package dev.balsa.examples.kv.rejoin;
 import dev.balsa.examples.kv.proto.AuthGrpc;
 import dev.balsa.examples.kv.proto.AuthenticateRequest;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
+import dev.balsa.examples.kv.proto.FeatureLevelRequest;
+import dev.balsa.examples.kv.proto.FeatureLevelResponse;
+import dev.balsa.examples.kv.proto.FeaturesGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.Member;
 import dev.balsa.examples.kv.proto.MemberAddRequest;
@@ -49,8 +52,9 @@ final class ClusterClient implements AutoCloseable {
    *
    * @param tls for those that begin with {@code https://}
    * @param user a name and a password, with a colon between them; null if nobody is asked
+   * @param advice what it means if none serves
    */
-  static ClusterClient connect(List<String> endpoints, SslContext tls, String user)
+  static ClusterClient connect(List<String> endpoints, SslContext tls, String user, String advice)
       throws RejoinException {
     List<String> problems = new ArrayList<>();
     for (String endpoint : endpoints) {
@@ -67,8 +71,9 @@ final class ClusterClient implements AutoCloseable {
       }
     }
     throw new RejoinException(
-        "no member at --endpoints serves, so the others may have no quorum without this one; start"
-            + " them first, nothing was changed ("
+        "no member at --endpoints serves, so "
+            + advice
+            + ", nothing was changed ("
             + String.join("; ", problems)
             + ")");
   }
@@ -138,6 +143,38 @@ final class ClusterClient implements AutoCloseable {
     return stub()
         .memberAdd(
             MemberAddRequest.newBuilder().addAllPeerURLs(peerUrls).setIsLearner(isLearner).build());
+  }
+
+  FeatureLevelResponse featureLevel() {
+    return features(channel).getLevel(FeatureLevelRequest.getDefaultInstance());
+  }
+
+  /** Finds the leader among the members' client URLs and the endpoints, and asks it. */
+  FeatureLevelResponse raiseFeatureLevel() throws RejoinException {
+    List<String> addresses = new ArrayList<>(endpoints);
+    members().forEach(member -> addresses.addAll(member.getClientURLsList()));
+    long clusterId = clusterId();
+    for (String address : addresses) {
+      StatusResponse status = status(address);
+      // A URL with "localhost" may lead to another cluster from here.
+      if (status != null
+          && status.getHeader().getClusterId() == clusterId
+          && status.getLeader() == status.getHeader().getMemberId()) {
+        ManagedChannel leader = channel(address);
+        try {
+          return features(leader).raiseLevel(FeatureLevelRequest.getDefaultInstance());
+        } finally {
+          leader.shutdownNow();
+        }
+      }
+    }
+    throw new RejoinException("the leader is at none of " + addresses + "; name it in --endpoints");
+  }
+
+  private FeaturesGrpc.FeaturesBlockingStub features(ManagedChannel member) {
+    return FeaturesGrpc.newBlockingStub(member)
+        .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(credentials))
+        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS);
   }
 
   /**

@@ -118,7 +118,9 @@ public final class RejoinCommand {
       System.err.println("balsa-kv rejoin --help lists the flags");
       return Ending.MISUSED;
     }
-    try (ClusterClient cluster = ClusterClient.connect(command.endpoints, tls, command.user)) {
+    String advice = "the others may have no quorum without this one; start them first";
+    try (ClusterClient cluster =
+        ClusterClient.connect(command.endpoints, tls, command.user, advice)) {
       new Rejoin(command.name, command.directory, command.peerUrls, cluster, System.out::println)
           .run(command.isForced, command.isDryRun);
       return 0;

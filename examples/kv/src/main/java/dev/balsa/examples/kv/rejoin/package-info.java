@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code balsa-kv rejoin}: replaces a member whose data directory is lost, as a client. */
+/**
+ * Commands that call a running cluster as a client: {@code balsa-kv rejoin}, which replaces a
+ * member whose data directory is lost, and {@code balsa-kv feature-level}.
+ */
 package dev.balsa.examples.kv.rejoin;

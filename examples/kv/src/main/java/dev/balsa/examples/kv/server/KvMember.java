@@ -142,7 +142,8 @@ public final class KvMember implements AutoCloseable {
               config.listenMetricsUrls(),
               tls.port(),
               () -> new HttpRequests(context, metrics::text));
-      ClientPort clientPort = serve(config, tls, loops, context, passwords, parts, metrics, timer);
+      ClientPort clientPort =
+          serve(config, tls, loops, node, context, passwords, parts, metrics, timer);
       keepHouse(config, context, parts, timer);
       new Introduction(config, context, timer).start();
       standing.start(replica);
@@ -271,6 +272,7 @@ public final class KvMember implements AutoCloseable {
       MemberConfig config,
       MemberTls tls,
       MemberLoops loops,
+      RaftNode<Result> node,
       ServiceContext context,
       Executor passwords,
       MachineParts parts,
@@ -296,6 +298,7 @@ public final class KvMember implements AutoCloseable {
             new ClusterService(
                 context, changes, new LeaderCalls(tls, config.requestTimeout()), tokens),
             new MaintenanceService(context),
+            new FeaturesService(context, node::raiseFeatureLevel),
             new AuthService(context, tokens, passwords),
             new HealthStatusManager().getHealthService());
     Door door =

@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Carries changes of the members out, on the member that leads: judges each by {@link MemberRules}
@@ -23,6 +25,8 @@ import java.util.function.LongSupplier;
  * apply worker, or on the timer's thread.
  */
 final class MemberChanges {
+  private static final Logger log = LoggerFactory.getLogger(MemberChanges.class);
+
   private static final long RETRY_MILLIS = 20;
 
   /** Between two looks at who has caught up. */
@@ -151,7 +155,10 @@ final class MemberChanges {
       if (cause instanceof RefusedException refused && mayPass(refused.refusal().reason())) {
         tryAgain();
       } else {
-        outcome.onError(Requests.errorOf(cause));
+        // etcd's errors have fixed texts, so the reason goes to the log.
+        log.warn("a membership change has failed: {}", cause.getMessage());
+        boolean lacksQuorum = String.valueOf(cause.getMessage()).contains("no reachable quorum");
+        outcome.onError(lacksQuorum ? KvError.UNHEALTHY : Requests.errorOf(cause));
       }
     }
 

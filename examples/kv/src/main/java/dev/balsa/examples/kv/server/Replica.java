@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** What the services need of a {@link RaftNode}. */
 interface Replica {
-  /** See {@link RaftNode#propose}. */
+  /** See {@link RaftNode#proposeNoCopy}. */
   CompletableFuture<Result> propose(byte[] command);
 
   /** See {@link RaftNode#readIndex}. */
@@ -30,7 +30,7 @@ interface Replica {
     return new Replica() {
       @Override
       public CompletableFuture<Result> propose(byte[] command) {
-        return node.propose(command);
+        return node.proposeNoCopy(command);
       }
 
       @Override

@@ -151,6 +151,8 @@ final class Requests {
       if (failure == null) {
         count(false);
         outcome.onResult(result);
+      } else if (cannotReachLeader(failure)) {
+        fail(KvError.NO_LEADER);
       } else if (mayTryAgain(failure) && clock.getAsLong() - deadline < 0) {
         await(this);
       } else if (failure instanceof RefusedException) {
@@ -198,6 +200,16 @@ final class Requests {
       waiting.clear();
     }
     attempts.forEach(Attempt::run);
+  }
+
+  /**
+   * A one-way link, unlike an election, does not pass in a moment: the client should try another
+   * member now.
+   */
+  private static boolean cannotReachLeader(Throwable failure) {
+    return failure instanceof RefusedException refused
+        && refused.refusal().reason() == Refusal.Reason.NOT_LEADER
+        && !refused.refusal().detail().isEmpty();
   }
 
   /** Whether the request certainly was not taken, and may well be in a moment. */

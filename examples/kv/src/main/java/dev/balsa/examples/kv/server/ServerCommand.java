@@ -45,7 +45,8 @@ import picocli.CommandLine.TypeConversionException;
       "cluster, 5 if its data directory is damaged or not what the cluster knows ('balsa-kv rejoin",
       "--help' tells the remedy).",
       "",
-      "balsa-kv snapshot restore makes the data directory of a new cluster's member of a backup."
+      "balsa-kv snapshot restore makes the data directory of a new cluster's member of a backup.",
+      "balsa-kv feature-level shows the cluster's feature level, and raises it after an upgrade."
     })
 public final class ServerCommand implements Callable<MemberConfig> {
   /** Where a member listens for others, and is found, if nothing is said of it. */

@@ -162,6 +162,17 @@ class UsersTest {
   }
 
   @Test
+  @Order(4)
+  void theFeatureLevelIsRaisedByAnAdministratorOnly() {
+    String endpoint = "--endpoints=" + cluster.member(1).endpoint();
+    assertThat(MemberProcess.command("feature-level", "raise", endpoint, ROOT).succeeds().text())
+        .isEqualTo("feature level 1 (supported: 1)");
+    assertThat(MemberProcess.command("feature-level", "raise", endpoint, ALICE).fails(1).err())
+        .contains("permission denied");
+    assertThat(MemberProcess.command("feature-level", "lower").fails(2).err()).contains("'lower'");
+  }
+
+  @Test
   @Order(5)
   void nobodyIsAskedAnyMore() {
     etcdctl(3, ROOT, "auth", "disable").succeeds();

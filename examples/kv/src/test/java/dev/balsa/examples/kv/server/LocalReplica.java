@@ -31,6 +31,8 @@ final class LocalReplica implements Replica {
   /** Why everything is refused; null if it is not. */
   Refusal.Reason refusal;
 
+  String detail = "";
+
   int refused;
   private long applied;
 
@@ -171,7 +173,7 @@ final class LocalReplica implements Replica {
 
   private <T> CompletableFuture<T> refuse() {
     refused++;
-    return CompletableFuture.failedFuture(new RefusedException(new Refusal(refusal, 0)));
+    return CompletableFuture.failedFuture(new RefusedException(new Refusal(refusal, 0, detail)));
   }
 
   @Override

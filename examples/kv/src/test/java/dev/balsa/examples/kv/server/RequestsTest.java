@@ -63,6 +63,15 @@ class RequestsTest {
   }
 
   @Test
+  void aMemberThatCannotReachItsLeaderFailsAtOnce() {
+    fixture.replica.refusal = Reason.NOT_LEADER;
+    fixture.replica.detail = "cannot reach it";
+    Future<?> put = fixture.futureKv.put(putRequest("a", "1").build());
+    assertThat(put.isDone()).isTrue();
+    assertThatThrownBy(put::get).hasMessageContaining("UNAVAILABLE: etcdserver: no leader");
+  }
+
+  @Test
   void itIsNotTriedForEver() {
     fixture.replica.refusal = Reason.NO_LEADER;
     Future<?> put = fixture.futureKv.put(putRequest("a", "1").build());
