@@ -27,6 +27,11 @@ import org.slf4j.LoggerFactory;
  * that, and would otherwise hardly ever hear that it was removed; but it counts as a member no
  * more.
  *
+ * <p>A working connection to the leader of any group is neither closed nor moved. A follower that
+ * catches up replays old configurations, which may omit its leader or give a former address, and
+ * receives the newer ones only if it keeps answering. A leader that cannot be reached at its
+ * configured address is also tried at the one in its handshake.
+ *
  * <p>Each configuration that counts holds its members; a peer that nobody holds is forgotten. So a
  * change costs the size of one group, however many there are.
  *
@@ -39,11 +44,23 @@ final class PeerDirectory {
     private String address = "";
     private long incarnation;
 
+    /** The address that the transport has for it, empty if none. */
+    private String dialed = "";
+
+    private long dialedAtNanos;
+
+    /** The address in its latest handshake, empty if none. */
+    private String announced = "";
+
     /** How many configurations name it. */
     private int holders;
 
     /** In how many groups it is sent to although it has left. */
     private int senders;
+
+    boolean isUnused() {
+      return holders == 0 && senders == 0;
+    }
   }
 
   /** Whom one group knows. */
@@ -72,6 +89,13 @@ final class PeerDirectory {
   private final TreeMap<Long, Peer> peers = new TreeMap<>();
   private final TreeMap<Long, Group> groups = new TreeMap<>();
   private final Strangers strangers;
+  private final long electionNanos;
+
+  /** Peers whose link may have to be closed or moved, depending on who leads. */
+  private final TreeSet<Long> outdated = new TreeSet<>();
+
+  private volatile boolean hasOutdated;
+  private volatile long retryAtNanos;
 
   /** How many groups are not settled. */
   private volatile int pending;
@@ -90,7 +114,8 @@ final class PeerDirectory {
 
   PeerDirectory(HostParts parts) {
     this.parts = parts;
-    long electionNanos = parts.options.electionTicks() * parts.options.tick().toNanos();
+    this.retryAtNanos = parts.clock.nanoTime();
+    this.electionNanos = parts.options.electionTicks() * parts.options.tick().toNanos();
     this.strangers = new Strangers(parts.transport, PATIENT_ELECTIONS * electionNanos);
   }
 
@@ -139,10 +164,14 @@ final class PeerDirectory {
 
   /** A peer of this cluster has connected, and listens there. */
   synchronized void onConnected(long id, String address) {
-    if (!peers.containsKey(id)) {
-      // Anybody may say anything here.
-      boolean isSound = parts.transport.problemOf(address) == null;
-      strangers.onConnected(id, isSound ? address : "");
+    // Anybody may say anything here.
+    String announced = parts.transport.problemOf(address) == null ? address : "";
+    Peer peer = peers.get(id);
+    if (peer == null) {
+      strangers.onConnected(id, announced);
+    } else if (id != parts.identity.member().id()) {
+      peer.announced = announced;
+      updateTransport(id);
     }
   }
 
@@ -188,7 +217,12 @@ final class PeerDirectory {
     if (peer.holders == 0) {
       // It may be back in another directory than the one that left.
       peer.incarnation = 0;
-      strangers.onNamed(member.id());
+      String answeredAt = strangers.onNamed(member.id());
+      if (!answeredAt.isEmpty()) {
+        peer.dialed = answeredAt;
+        peer.dialedAtNanos = parts.clock.nanoTime();
+        peer.announced = answeredAt;
+      }
     }
     peer.holders++;
     // The latest counts: its address is the one in force.
@@ -197,8 +231,10 @@ final class PeerDirectory {
       peer.address = address;
       if (member.id() == parts.identity.member().id()) {
         ownAddress = address;
+      } else if (peer.dialed.isEmpty()) {
+        connect(member.id(), peer, address);
       } else {
-        connect(member.id(), address);
+        updateTransport(member.id());
       }
     }
     long incarnation = member.memberId().incarnation();
@@ -212,7 +248,9 @@ final class PeerDirectory {
    * all the same, each member would stop at it, and at each start anew; so it is lived with. And it
    * is tried, whatever would be said of it today: a cluster may have worked with it for long.
    */
-  private void connect(long id, String address) {
+  private void connect(long id, Peer peer, String address) {
+    peer.dialed = address;
+    peer.dialedAtNanos = parts.clock.nanoTime();
     try {
       parts.transport.addPeer(id, address);
     } catch (IllegalArgumentException e) {
@@ -227,6 +265,9 @@ final class PeerDirectory {
   void onStatus(Status status) {
     if (pending > 0) {
       maybeForget(status);
+    }
+    if (hasOutdated && parts.clock.nanoTime() - retryAtNanos >= 0) {
+      retryOutdated();
     }
   }
 
@@ -276,13 +317,66 @@ final class PeerDirectory {
   }
 
   private void maybeRemove(long id) {
-    Peer peer = peers.get(id);
-    if (peer.holders == 0 && peer.senders == 0) {
+    if (!peers.get(id).isUnused()) {
+      return;
+    }
+    if (id == parts.identity.member().id()) {
       peers.remove(id);
-      if (id != parts.identity.member().id()) {
+    } else {
+      updateTransport(id);
+    }
+  }
+
+  private void updateTransport(long id) {
+    if (!tryUpdateTransport(id)) {
+      outdated.add(id);
+      hasOutdated = true;
+    }
+  }
+
+  private synchronized void retryOutdated() {
+    outdated.removeIf(this::tryUpdateTransport);
+    hasOutdated = !outdated.isEmpty();
+    // Each attempt looks at all groups, so not once for each group's turn.
+    retryAtNanos = parts.clock.nanoTime() + parts.options.tick().toNanos();
+  }
+
+  /** Returns whether the transport's link to this peer needs no further attention. */
+  private boolean tryUpdateTransport(long id) {
+    Peer peer = peers.get(id);
+    if (peer == null) {
+      return true;
+    }
+    boolean leads = leadsAnyGroup(id);
+    if (peer.isUnused()) {
+      if (!leads) {
+        peers.remove(id);
         parts.transport.removePeer(id);
       }
+      return !leads;
     }
+    String other = peer.dialed.equals(peer.address) ? peer.announced : peer.address;
+    if (other.isEmpty() || other.equals(peer.dialed)) {
+      return true;
+    }
+    boolean hasFailed =
+        !parts.transport.isReachable(id)
+            && parts.clock.nanoTime() - peer.dialedAtNanos >= electionNanos;
+    // Either address of a leader may be the stale one, so they are tried in turn.
+    if (leads ? hasFailed : other.equals(peer.address)) {
+      connect(id, peer, other);
+    }
+    return false;
+  }
+
+  private boolean leadsAnyGroup(long id) {
+    for (long group : groups.keySet()) {
+      GroupLoop<?> loop = parts.groups.find(group);
+      if (loop != null && loop.status().leader() == id) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private void publish() {

@@ -93,11 +93,18 @@ final class Strangers {
     }
   }
 
-  /** A configuration names it: the directory sees to it from now on. */
-  void onNamed(long id) {
-    if (strangers.remove(id) != null) {
-      publish();
+  /**
+   * A configuration names it: the directory sees to it from now on.
+   *
+   * @return the address at which the transport dials it, empty if it does not
+   */
+  String onNamed(long id) {
+    Stranger stranger = strangers.remove(id);
+    if (stranger == null) {
+      return "";
     }
+    publish();
+    return stranger.isPeer ? stranger.address : "";
   }
 
   /** Those who have fallen silent are no peers any more. To be called now and then. */

@@ -86,7 +86,7 @@ class StrangersTest {
   void whomAConfigurationNamesIsNoStranger() {
     strangers.onConnected(4, "d");
     strangers.onHeard(4, 1_000);
-    strangers.onNamed(4);
+    assertThat(strangers.onNamed(4)).isEqualTo("d");
     strangers.forgetSilent(9_000);
     assertThat(strangers.contains(4)).isFalse();
     assertThat(told).containsExactly("+4=d");
