@@ -13,7 +13,8 @@ import java.util.Set;
 
 /**
  * Which situations cannot come about, whatever fails, and by which rule. Were one of them reached,
- * its rule would be broken.
+ * its rule would be broken. Also lists those that are possible but too rare to expect of a
+ * campaign.
  */
 final class Exclusions {
   /** What only the one leader of a term sends. */
@@ -24,15 +25,16 @@ final class Exclusions {
           MessageType.INSTALL_SNAPSHOT,
           MessageType.TIMEOUT_NOW);
 
-  /** What is sent only to a member that has had a part in the term, so that its own is as high. */
+  /**
+   * What is sent only to a member that has led in the term or acknowledged one of its entries. Both
+   * make the term durable there, so even after a crash the member's term is at least as high.
+   */
   private static final Set<MessageType> TO_PARTAKERS =
       EnumSet.of(
           MessageType.PROPOSE,
           MessageType.READ_INDEX,
           MessageType.TIMEOUT_NOW,
           MessageType.HEARTBEAT_RESPONSE,
-          // Offered to who has acknowledged or refused something in the term, and answered then.
-          MessageType.INSTALL_SNAPSHOT,
           MessageType.INSTALL_SNAPSHOT_RESPONSE);
 
   /**
@@ -44,10 +46,8 @@ final class Exclusions {
           PeerViolation.Kind.NOT_FOR_ME,
           PeerViolation.Kind.WRONG_INCARNATION,
           PeerViolation.Kind.SECOND_LEADER,
-          PeerViolation.Kind.TRUNCATES_COMMITTED,
           PeerViolation.Kind.ABSURD_TERM,
-          PeerViolation.Kind.MALFORMED,
-          PeerViolation.Kind.IMPOSSIBLE_ACKNOWLEDGEMENT);
+          PeerViolation.Kind.MALFORMED);
 
   private Exclusions() {}
 
@@ -58,7 +58,29 @@ final class Exclusions {
     // Who has led or followed in a term campaigns in a later one.
     boolean isPartakerThatCampaigns =
         TO_PARTAKERS.contains(type) && term == Relation.SAME && role == RoleType.CANDIDATE;
-    return isSecondLeader || isLaterThanItsPart || isPartakerThatCampaigns;
+    // An offer follows an answer in the term. The receiver can lose that term in a crash, but not
+    // win an older one afterwards: a quorum has left it.
+    boolean isOfferToOlderLeader =
+        type == MessageType.INSTALL_SNAPSHOT && role == RoleType.LEADER && term == Relation.NEWER;
+    return isSecondLeader || isLaterThanItsPart || isPartakerThatCampaigns || isOfferToOlderLeader;
+  }
+
+  /**
+   * A heartbeat is answered before its term is durable, and the answer can prompt a snapshot offer.
+   * After a crash the receiver is in an older term, or campaigns for the one that it has lost.
+   */
+  static boolean isRare(MessageType type, RoleType role, Relation term) {
+    return type == MessageType.INSTALL_SNAPSHOT
+        && (term == Relation.NEWER || (term == Relation.SAME && role == RoleType.CANDIDATE));
+  }
+
+  /**
+   * A granted pre-vote brings the voter's commit index without its term. A deposed leader of the
+   * receiver's term may then contradict that index, or be sent it as an acknowledgement.
+   */
+  static boolean isRare(PeerViolation.Kind kind) {
+    return kind == PeerViolation.Kind.TRUNCATES_COMMITTED
+        || kind == PeerViolation.Kind.IMPOSSIBLE_ACKNOWLEDGEMENT;
   }
 
   /** A leader was a candidate before, and is a follower afterwards. */

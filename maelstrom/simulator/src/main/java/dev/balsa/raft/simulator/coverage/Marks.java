@@ -22,7 +22,8 @@ import java.util.TreeSet;
  * Which situations a run has brought about, each with a name: a message of every kind in every role
  * and of an older, the same and a newer term, every change of role, refusal, reason to drop a
  * message, and crash. A situation that no seed brings about is a blind spot of the faults; those
- * that the rules exclude are not among {@link #all}, and none of them may come about.
+ * that the rules exclude are not among {@link #all}, and none of them may come about. Nor are a few
+ * that are possible, but too rare to expect.
  *
  * <p>Told from the trace of the core, so that the core has no switch for it.
  */
@@ -49,9 +50,11 @@ public final class Marks {
   /** What the rules exclude. */
   private static final Set<String> EXCLUDED = new TreeSet<>();
 
+  private static final Set<String> RARE = new TreeSet<>();
+
   private static final List<String> NAMES = names();
   private static final List<String> REACHABLE =
-      NAMES.stream().filter(name -> !EXCLUDED.contains(name)).toList();
+      NAMES.stream().filter(name -> !EXCLUDED.contains(name) && !RARE.contains(name)).toList();
   private static final int ROLE_COUNT = RoleType.values().length;
   private static final int RELATION_COUNT = Relation.values().length;
   private static final int MESSAGES = 0;
@@ -88,6 +91,9 @@ public final class Marks {
         for (Relation term : Relation.values()) {
           String name = words(type) + " of " + words(term) + " term as " + words(role);
           names.add(exclude(Exclusions.excludes(type, role, term), name));
+          if (Exclusions.isRare(type, role, term)) {
+            RARE.add(name);
+          }
         }
       }
     }
@@ -98,7 +104,11 @@ public final class Marks {
       }
     }
     for (PeerViolation.Kind kind : PeerViolation.Kind.values()) {
-      names.add(exclude(Exclusions.excludes(kind), "dropped for " + words(kind)));
+      String name = "dropped for " + words(kind);
+      names.add(exclude(Exclusions.excludes(kind), name));
+      if (Exclusions.isRare(kind)) {
+        RARE.add(name);
+      }
     }
     for (Asked asked : Asked.values()) {
       for (Refusal.Reason reason : Refusal.Reason.values()) {
@@ -127,7 +137,12 @@ public final class Marks {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  /** All that can be reached, as far as the rules hold. */
+  /** Whether the rules exclude the situation of this name. */
+  public static boolean isImpossible(String mark) {
+    return EXCLUDED.contains(mark);
+  }
+
+  /** All that a long campaign is expected to reach. */
   public static List<String> all() {
     return REACHABLE;
   }

@@ -17,11 +17,15 @@ import java.util.TreeMap;
 final class Campaign {
   private static final String FAULT = "fault.";
   private static final String MARK = "mark.";
+  private static final String FIRST_SEED = "firstSeed.";
 
   private final Path file;
   private final String profile;
   private SimulationReport report = SimulationReport.NONE;
   private long next;
+
+  /** For each mark that was reached, the first seed that did. */
+  private final SortedMap<String, Long> firstSeeds = new TreeMap<>();
 
   /** How much CPU time all runs took so far. */
   private long cpuNanos;
@@ -52,12 +56,18 @@ final class Campaign {
     return next;
   }
 
+  /** The first seed that reached this mark; null if the state file did not record it. */
+  Long firstSeedOf(String mark) {
+    return firstSeeds.get(mark);
+  }
+
   long cpuNanos() {
     return cpuNanos;
   }
 
   void add(SeedResult result, long nanos) {
     report = report.plus(result);
+    result.marks().forEach(mark -> firstSeeds.putIfAbsent(mark, result.seed()));
     cpuNanos += nanos;
     next = result.seed() + 1;
   }
@@ -73,6 +83,7 @@ final class Campaign {
     }
     next = number(state, "next");
     cpuNanos = number(state, "cpuNanos");
+    firstSeeds.putAll(numbers(state, FIRST_SEED));
     report =
         new SimulationReport(
             number(state, "seeds"),
@@ -128,6 +139,7 @@ final class Campaign {
     state.setProperty("crashes", Long.toString(report.crashes()));
     report.faults().forEach((kind, count) -> state.setProperty(FAULT + kind, count.toString()));
     report.marks().forEach((mark, seeds) -> state.setProperty(MARK + mark, seeds.toString()));
+    firstSeeds.forEach((mark, seed) -> state.setProperty(FIRST_SEED + mark, seed.toString()));
     if (file.getParent() != null) {
       Files.createDirectories(file.getParent());
     }

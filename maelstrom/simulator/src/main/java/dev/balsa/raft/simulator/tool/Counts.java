@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.SimulationReport;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
@@ -9,10 +10,16 @@ import java.util.stream.Collectors;
 final class Counts {
   private final SimulationReport report;
   private final double cpuSeconds;
+  private final List<String> expectedMarks;
 
-  Counts(Campaign campaign) {
+  Counts(Campaign campaign, List<String> expectedMarks) {
+    this.expectedMarks = expectedMarks;
     this.report = campaign.report();
     this.cpuSeconds = Math.max(1, campaign.cpuNanos()) / 1e9;
+  }
+
+  private long marksReached() {
+    return expectedMarks.stream().filter(report.marks()::containsKey).count();
   }
 
   private double virtualSeconds() {
@@ -42,8 +49,8 @@ final class Counts {
         report.refused(),
         report.leaders(),
         report.crashes(),
-        report.marks().size(),
-        SimulationReport.allMarks().size(),
+        marksReached(),
+        expectedMarks.size(),
         faults.isEmpty() ? "none" : faults);
   }
 
@@ -69,8 +76,8 @@ final class Counts {
         report.refused(),
         report.leaders(),
         report.crashes(),
-        report.marks().size(),
-        SimulationReport.allMarks().size(),
+        marksReached(),
+        expectedMarks.size(),
         faults);
   }
 }

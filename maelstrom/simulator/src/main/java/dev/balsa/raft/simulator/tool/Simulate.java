@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.coverage.Marks;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.management.ManagementFactory;
@@ -14,7 +15,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -139,7 +143,12 @@ public final class Simulate implements Callable<Integer> {
   /** What is simulated instead of the ledger; null if nothing is. */
   private UserCode subject;
 
-  private Simulate() {}
+  /** The marks that count as coverage; any other is reported with its seed. */
+  private final List<String> expectedMarks;
+
+  private Simulate(List<String> expectedMarks) {
+    this.expectedMarks = expectedMarks;
+  }
 
   public static void main(String[] arguments) {
     PrintWriter out = new PrintWriter(System.out, false);
@@ -151,7 +160,12 @@ public final class Simulate implements Callable<Integer> {
 
   /** Runs a command line; returns its exit status. */
   static int run(PrintWriter out, PrintWriter err, String... arguments) {
-    CommandLine line = new CommandLine(new Simulate()).setOut(out).setErr(err);
+    return run(SimulationReport.allMarks(), out, err, arguments);
+  }
+
+  static int run(
+      List<String> expectedMarks, PrintWriter out, PrintWriter err, String... arguments) {
+    CommandLine line = new CommandLine(new Simulate(expectedMarks)).setOut(out).setErr(err);
     line.setParameterExceptionHandler(
         (misuse, given) -> {
           err.println("simulate: " + misuse.getMessage());
@@ -258,6 +272,7 @@ public final class Simulate implements Callable<Integer> {
       simulation.trace(out()::println);
     }
     SeedResult result = simulation.run(seed);
+    reportUnexpectedMarks(result.marks(), mark -> seed);
     int status = 0;
     if (result.violation() == null) {
       out().println(SimulationReport.NONE.plus(result));
@@ -276,12 +291,39 @@ public final class Simulate implements Callable<Integer> {
     if (minimize) {
       out().println("the shortest schedule is in " + minimize(result));
     }
-    Profile profile = profile(result.seed());
-    out()
-        .printf(
-            "replay with: maelstrom/bin/simulate --seed %d --profile %s --duration %d%s%n",
-            result.seed(), profile.name(), duration(profile).toSeconds(), subjectOptions());
+    out().println(replayHint(result.seed()));
     return BROKEN;
+  }
+
+  private String replayHint(long seed) {
+    Profile profile = profile(seed);
+    return String.format(
+        Locale.ROOT,
+        "replay with: maelstrom/bin/simulate --seed %d --profile %s --duration %d%s",
+        seed,
+        profile.name(),
+        duration(profile).toSeconds(),
+        subjectOptions());
+  }
+
+  /** Names a seed for each mark that is impossible by the rules, or too rare to be expected. */
+  private void reportUnexpectedMarks(Set<String> reached, Function<String, Long> seedOf) {
+    PrintWriter to = json ? err() : out();
+    for (String mark : reached) {
+      if (expectedMarks.contains(mark)) {
+        continue;
+      }
+      String what =
+          (Marks.isImpossible(mark) ? "reached an impossible state: " : "reached a rare state: ")
+              + mark;
+      Long seed = seedOf.apply(mark);
+      if (seed == null) {
+        to.println("an earlier seed, not recorded in " + resume + ", " + what);
+      } else {
+        to.println("seed " + seed + " " + what);
+        to.println(replayHint(seed));
+      }
+    }
   }
 
   private String subjectOptions() {
@@ -296,13 +338,14 @@ public final class Simulate implements Callable<Integer> {
     String name = profileName + lasting + (subject == null ? "" : " " + className);
     Campaign campaign = new Campaign(resume, name, firstSeed);
     SeedResult failed = carryOn(campaign);
+    reportUnexpectedMarks(campaign.report().marks().keySet(), campaign::firstSeedOf);
     if (failed != null) {
       return tellViolation(failed);
     }
-    Counts counts = new Counts(campaign);
+    Counts counts = new Counts(campaign, expectedMarks);
     out().println(json ? counts.json() : counts.line());
     if (marks) {
-      for (String mark : SimulationReport.allMarks()) {
+      for (String mark : expectedMarks) {
         out().printf("%8d %s%n", campaign.report().marks().getOrDefault(mark, 0L), mark);
       }
     }

@@ -29,7 +29,10 @@ class MarksTest {
             "append entries of same term as leader",
             "follower becomes leader",
             "dropped for second leader",
-            "read refused for storage full");
+            "read refused for storage full",
+            "install snapshot of newer term as follower");
+    assertThat(Marks.all()).noneMatch(Marks::isImpossible);
+    assertThat(Marks.isImpossible("follower becomes leader")).isTrue();
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.Service;
+import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -15,6 +16,8 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -71,6 +74,59 @@ class SimulateTest {
     assertThat(simulate("--seeds", "3", "--profile", "calm", "--resume", file)).isEqualTo(1);
     assertThat(err.toString()).contains("is of the profile N01 1, not of calm");
     Files.delete(directory.resolve("state"));
+  }
+
+  @Test
+  void anUnexpectedMarkIsNamedWithItsSeedAndIsNotCounted(@TempDir Path directory) {
+    List<String> expected = new ArrayList<>(SimulationReport.allMarks());
+    expected.remove("candidate becomes leader");
+    String file = directory.resolve("state").toString();
+    String common = " --first-seed 7 --duration 1 --profile calm --resume " + file;
+    assertThat(simulate(("--seeds 2" + common).split(" "))).isZero();
+    assertThat(out.toString()).hasLineCount(1);
+    int reached = Integer.parseInt(lastLine().replaceAll(".*marks reached (\\d+) .*", "$1"));
+
+    String replay = "--seed 7 --profile calm --duration 1";
+    String[] report = {
+      "seed 7 reached a rare state: candidate becomes leader",
+      "replay with: maelstrom/bin/simulate " + replay
+    };
+    assertThat(linesOf(expected, "--seeds 2" + common)).startsWith(report);
+    assertThat(lastLine()).contains("marks reached " + (reached - 1) + " of " + expected.size());
+    assertThat(linesOf(expected, replay)).startsWith(report);
+    assertThat(linesOf(expected, "--seeds 2 --json" + common))
+        .singleElement()
+        .asString()
+        .contains("\"marksReached\":" + (reached - 1) + ",");
+    assertThat(err.toString()).contains(report);
+  }
+
+  @Test
+  void anImpossibleMarkIsReportedAsSuch(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("state");
+    Files.writeString(
+        file,
+        """
+        profile=swarm
+        next=2
+        mark.follower\\ becomes\\ leader=1
+        firstSeed.follower\\ becomes\\ leader=1
+        mark.leader\\ becomes\\ leader=1
+        """);
+    assertThat(simulate("--seeds", "1", "--resume", file.toString())).isZero();
+    assertThat(out.toString())
+        .contains("seed 1 reached an impossible state: follower becomes leader")
+        .contains(
+            "not recorded in " + file + ", reached an impossible state: leader becomes leader")
+        .contains("marks reached 0 of ");
+  }
+
+  private List<String> linesOf(List<String> expectedMarks, String arguments) {
+    out.getBuffer().setLength(0);
+    PrintWriter lines = new PrintWriter(out, true);
+    assertThat(Simulate.run(expectedMarks, lines, new PrintWriter(err, true), arguments.split(" ")))
+        .isZero();
+    return out.toString().lines().toList();
   }
 
   private static String withoutTimes(String line) {
