@@ -59,6 +59,9 @@ public interface Checker {
   /** The member's core has answered such a read, or refused it. */
   default void onReadEnded(Observed member, NodeView view, ReadState read) {}
 
+  /** The member's listener is notified that this configuration has removed it. */
+  default void onRemoved(Observed member, NodeView view, Membership removal) {}
+
   /** The member is about to write this; {@link Observed#submitted} does not hold it yet. */
   default void onWrite(Observed member, Persist persist) {}
 

@@ -31,6 +31,7 @@ public final class Checkers implements Checker {
   private final ReadConfirmation reads = new ReadConfirmation(verdict);
   private final ReadIndexes readIndexes = new ReadIndexes(verdict, committed);
   private final Acknowledgements acknowledgements = new Acknowledgements(verdict, elections);
+  private final Removals removals = new Removals(verdict, committed);
   private final Candidacy candidacy;
   private final LeaderStability stability;
   private final Replies replies;
@@ -139,6 +140,7 @@ public final class Checkers implements Checker {
     stability.onStarted(member);
     replies.onStarted(member);
     readIndexes.onStarted(member);
+    removals.onStarted(member);
   }
 
   @Override
@@ -148,6 +150,12 @@ public final class Checkers implements Checker {
     reads.onReceived(member, before, message);
     replies.onReceived(member, before, message);
     replication.onReceived(member, before, message);
+    removals.onReceived(member, before, message);
+  }
+
+  @Override
+  public void onRemoved(Observed member, NodeView view, Membership removal) {
+    removals.onRemoved(member, view, removal);
   }
 
   @Override

@@ -20,6 +20,8 @@ public enum Property {
   DURABILITY("Durability"),
   /** Who comes with another data directory than the member's does not take part. */
   IDENTITY("Identity"),
+  /** A member that was added again is not reported as removed, as far as it can know. */
+  REMOVAL("Removal"),
   /** Reads and writes take effect between their call and their answer. */
   LINEARIZABILITY("Linearizability"),
   /** Each result is what the service's model says. */

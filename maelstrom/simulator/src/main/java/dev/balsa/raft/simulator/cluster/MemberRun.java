@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
@@ -112,6 +113,11 @@ final class MemberRun<R> implements Turns.Member {
       @Override
       public void onFatal(Throwable cause) {
         member.onStopped(cause);
+      }
+
+      @Override
+      public void onRemoved(long group, Membership removal) {
+        world.checkers().onRemoved(observed, view, removal);
       }
     };
   }
