@@ -28,8 +28,9 @@ public interface NodeListener {
    * the same member is added again.
    *
    * <p>Told again at each start, because that is how its log ends: also to a member that was added
-   * again meanwhile and starts with its old directory, before a leader has spoken to it. That one
-   * is not to be closed; {@link RaftNode#state} tells when it is back.
+   * again meanwhile, if it starts with its old directory and no peer reaches it for three election
+   * timeouts. Do not close that member; {@link RaftNode#state} returns to {@code RUNNING} when a
+   * leader reaches it.
    */
   default void onRemoved(long group, Membership membership) {}
 
