@@ -5,6 +5,7 @@ import dev.balsa.examples.kv.proto.Member;
 import dev.balsa.examples.kv.proto.MemberAddResponse;
 import dev.balsa.examples.kv.proto.StatusResponse;
 import dev.balsa.examples.kv.server.Ending;
+import dev.balsa.examples.kv.server.PeerUrls;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -45,7 +46,7 @@ final class Rejoin {
       Consumer<String> out) {
     this.name = name;
     this.directory = new LostDirectory(directory);
-    this.peerUrls = peerUrls;
+    this.peerUrls = PeerUrls.normalized(peerUrls);
     this.cluster = cluster;
     this.out = out;
   }
@@ -94,7 +95,8 @@ final class Rejoin {
             .filter(
                 each ->
                     each.getName().equals(name)
-                        || each.getPeerURLsList().stream().anyMatch(peerUrls::contains))
+                        || PeerUrls.normalized(each.getPeerURLsList()).stream()
+                            .anyMatch(peerUrls::contains))
             .toList();
     if (found.size() > 1) {
       throw new RejoinException(
@@ -223,7 +225,7 @@ final class Rejoin {
     return retry(
         () -> {
           for (Member each : cluster.members()) {
-            if (each.getPeerURLsList().equals(urls)) {
+            if (PeerUrls.normalized(each.getPeerURLsList()).equals(PeerUrls.normalized(urls))) {
               return each.getID();
             }
           }

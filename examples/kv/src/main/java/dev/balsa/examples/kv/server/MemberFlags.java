@@ -78,14 +78,17 @@ public final class MemberFlags {
       text = name + "=" + String.join("," + name + "=", own);
     }
     SortedMap<String, List<String>> cluster = new TreeMap<>(Comparator.naturalOrder());
-    for (String member : text.split(",")) {
+    for (String member : text.strip().split(",")) {
       int at = member.indexOf('=');
       if (at <= 0) {
         throw wrong("--initial-cluster: '" + member + "' is not of the form NAME=URL");
       }
-      String url = member.substring(at + 1);
+      String url = Url.tidy(member.substring(at + 1));
       checkPeerUrl(url);
-      cluster.computeIfAbsent(member.substring(0, at), any -> new ArrayList<>()).add(url);
+      String each = member.substring(0, at).strip();
+      cluster
+          .computeIfAbsent(each.equals(name.strip()) ? name : each, any -> new ArrayList<>())
+          .add(url);
     }
     if (!cluster.containsKey(name)) {
       throw wrong(
@@ -96,7 +99,7 @@ public final class MemberFlags {
               + "'; add it, or correct --name");
     }
     List<String> own = initialAdvertisePeerUrls;
-    if (own != null && !List.copyOf(own).equals(cluster.get(name))) {
+    if (own != null && !PeerUrls.normalized(own).equals(PeerUrls.normalized(cluster.get(name)))) {
       throw wrong(
           "--initial-cluster has "
               + name
@@ -106,7 +109,12 @@ public final class MemberFlags {
               + String.join(", ", own)
               + "; make them agree");
     }
-    return new InitialCluster(name, cluster, initialClusterToken);
+    InitialCluster result = new InitialCluster(name, cluster, initialClusterToken);
+    String problem = result.problem(initialCluster != null || own != null);
+    if (problem != null && isNew()) {
+      throw wrong(problem);
+    }
+    return result;
   }
 
   private void checkPeerUrl(String url) {

@@ -114,7 +114,7 @@ final class MemberRules {
   private static void requireUnusedUrls(ClusterView view, List<String> peerUrls, long butOf)
       throws RequestException {
     for (Member member : view.membership().members()) {
-      if (member.id() != butOf && PeerUrls.of(member).stream().anyMatch(peerUrls::contains)) {
+      if (member.id() != butOf && PeerUrls.firstShared(peerUrls, PeerUrls.of(member)) != null) {
         throw new RequestException(KvError.PEER_URLS_EXIST);
       }
     }

@@ -243,8 +243,10 @@ public final class ServerCommand implements Callable<MemberConfig> {
     checkOneOf("--log-level", logLevel, List.of("debug", "info", "warn", "error"));
     checkOneOf("--initial-cluster-state", initialClusterState, List.of("new", "existing"));
     listenClientUrls.forEach(url -> checkUrl("--listen-client-urls", url));
-    List<String> advertised = advertiseClientUrls == null ? listenClientUrls : advertiseClientUrls;
-    advertised.forEach(url -> checkUrl("--advertise-client-urls", url));
+    List<String> advertised =
+        (advertiseClientUrls == null ? listenClientUrls : advertiseClientUrls)
+            .stream().map(Url::tidy).toList();
+    advertised.forEach(this::checkAdvertised);
     if (listenPeerUrls.size() != 1) {
       throw wrong("--listen-peer-urls takes one URL, not " + listenPeerUrls.size());
     }
@@ -302,6 +304,17 @@ public final class ServerCommand implements Callable<MemberConfig> {
       throw wrong("--listen-client-urls: either all begin with https://, or all with http://");
     }
     return isSecure;
+  }
+
+  private void checkAdvertised(String url) {
+    checkUrl("--advertise-client-urls", url);
+    if (url.contains("_")) {
+      // Members forward calls to the leader at this URL.
+      throw wrong(
+          "--advertise-client-urls: gRPC cannot call '"
+              + url
+              + "'; use a host name without an underscore, or an IP address");
+    }
   }
 
   /** Other members call it there, and clients are told it. */

@@ -57,7 +57,7 @@ final class Survey {
     long idAt(String address) {
       if (agreed != null) {
         for (Map.Entry<Long, String> member : agreed.addresses().entrySet()) {
-          if (member.getValue().equals(address)) {
+          if (PeerUrls.isSameAddress(member.getValue(), address)) {
             return member.getKey();
           }
         }
@@ -73,13 +73,17 @@ final class Survey {
     TreeSet<String> next = new TreeSet<>(addresses);
     for (int round = 0; round < ROUNDS; round++) {
       next.removeAll(asked);
-      next.remove(own);
+      next.removeIf(this::isOwn);
       askAll(next, answers);
       asked.addAll(next);
       next.clear();
       answers.values().forEach(answer -> next.addAll(answer.addresses().values()));
     }
     return new Findings(agreed(answers), answers.size(), asked.size());
+  }
+
+  private boolean isOwn(String address) {
+    return PeerUrls.isSameAddress(address, own);
   }
 
   private void askAll(Collection<String> addresses, Map<String, Introduction> answers) {
@@ -110,7 +114,7 @@ final class Survey {
   private Introduction agreed(Map<String, Introduction> answers) {
     for (Introduction answer : answers.values()) {
       Map<Long, String> others = new TreeMap<>(answer.addresses());
-      others.values().remove(own);
+      others.values().removeIf(this::isOwn);
       long agreeing =
           others.values().stream().filter(each -> answer.equals(answers.get(each))).count();
       if (agreeing > others.size() / 2) {

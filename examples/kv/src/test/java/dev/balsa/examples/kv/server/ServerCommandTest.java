@@ -126,6 +126,9 @@ class ServerCommandTest {
         "--initial-cluster=x=http://h:1 | names x, but not this member, 'default'; add it, or",
         "--initial-cluster=default | 'default' is not of the form NAME=URL",
         "--initial-cluster=default=h:1 | --initial-cluster: 'h:1' is not of the form http://",
+        "--initial-cluster=default=http://h:0 | port 0 cannot be dialled",
+        "--initial-cluster=default=http://h:1,b=http://H.:01 | b and default have the same address",
+        "--advertise-client-urls=http://a_b:1 | use a host name without an underscore",
         "--listen-client-urls=https://h:1 | takes a certificate: give --cert-file and --key-file",
         "--listen-client-urls=http://h:1,https://h:2 | either all begin with https://, or all with",
         "--cert-file=f | are for https:// URLs, and there is none among --listen-client-urls",
@@ -177,6 +180,19 @@ class ServerCommandTest {
         .hasMessageContaining("at http://0.0.0.0:2380 nobody else finds a member; name");
     assertThat(parse(listen, "--initial-advertise-peer-urls=http://b:2380").listenPeerUrl())
         .isEqualTo("http://0.0.0.0:2380");
+  }
+
+  @Test
+  void whiteSpaceInTheInitialClusterChangesNoId() {
+    InitialCluster plain =
+        parse("--name=a", "--initial-cluster=a=http://a:1,b=http://b:1").cluster();
+    InitialCluster spaced =
+        parse(
+                "--name=a",
+                "--initial-cluster= a = HTTP://a:1, b=http://b:1\r",
+                "--initial-advertise-peer-urls=http://A:01")
+            .cluster();
+    assertThat(spaced).isEqualTo(plain);
   }
 
   @Test
