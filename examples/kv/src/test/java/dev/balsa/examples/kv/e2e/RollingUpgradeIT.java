@@ -64,6 +64,7 @@ class RollingUpgradeIT {
       restart(third, Build.CURRENT, upgrade);
       upgrade.stop();
       upgrade.verifyOnEveryMember();
+      assertThat(featureLevel(first).succeeds().out()).startsWith("feature level 0 ");
 
       try (PutLoad rollback = PutLoad.start(cluster, PUTS_PER_SECOND)) {
         // Each directory gets a snapshot that the current build wrote.
@@ -79,6 +80,45 @@ class RollingUpgradeIT {
         System.out.println("upgrade: " + upgrade + "\nrollback: " + rollback);
       }
     }
+  }
+
+  @Test
+  void featureLevelIsRaisedOnlyWhenAllMembersAreUpgraded() {
+    MemberProcess first = cluster.member(1);
+    MemberProcess last = cluster.member(3);
+    String lastId = Long.toHexString(status(last).getHeader().getMemberId());
+    try (PutLoad load = PutLoad.start(cluster, PUTS_PER_SECOND)) {
+      restart(first, Build.CURRENT, load);
+      restart(cluster.member(2), Build.CURRENT, load);
+      moveLeaderTo(first, load);
+      assertThat(featureLevel(first, "raise").fails(1).err()).contains(lastId);
+      assertThat(featureLevel(first).succeeds().out()).startsWith("feature level 0 ");
+
+      restart(last, Build.CURRENT, load);
+      assertThat(featureLevel(last).succeeds().out()).startsWith("feature level 0 ");
+      assertThat(featureLevel(last, "raise").succeeds().out()).startsWith("feature level 1 ");
+
+      // A rollback is now refused, and the attempt does not harm the member's data.
+      assertThat(last.stop()).isZero();
+      last.use(Build.RELEASED.member());
+      cluster.start(last);
+      Await.that(
+          "a refusal of the released member",
+          Cluster.SERVES,
+          () -> first.log().contains("it supports feature level 0"));
+      assertThat(cluster.client(last).serves()).isFalse();
+      last.kill();
+      start(last, Build.CURRENT, load);
+      load.stop();
+      load.verifyOnEveryMember();
+    }
+  }
+
+  private static Shell.Output featureLevel(MemberProcess member, String... action) {
+    List<String> arguments =
+        new ArrayList<>(List.of("feature-level", "--endpoints", member.endpoint()));
+    arguments.addAll(List.of(action));
+    return Build.CURRENT.run(arguments.toArray(String[]::new));
   }
 
   private void restart(MemberProcess member, Build build, PutLoad load) {
