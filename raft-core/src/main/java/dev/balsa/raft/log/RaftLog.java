@@ -33,6 +33,14 @@ public final class RaftLog {
   private long cacheBytes;
   private SnapshotMetadata snapshot;
   private long first;
+
+  /**
+   * The term of the entry before {@code first}, or {@link #UNKNOWN_TERM}: an append that begins
+   * with {@code first} has to name it (paper, section 5.3). It is not stored, so after a restart it
+   * is known only if that entry is the snapshot's.
+   */
+  private long termBeforeFirst;
+
   private long last;
   private long handedOut;
   private long durable;
@@ -44,6 +52,7 @@ public final class RaftLog {
   public RaftLog(RecoveredLog recovered, long applied, long cacheBytes) {
     this.snapshot = recovered.snapshot();
     this.first = recovered.firstIndex();
+    this.termBeforeFirst = first == snapshot.index() + 1 ? snapshot.id().term() : UNKNOWN_TERM;
     this.last = recovered.lastIndex();
     this.runs = new TermRuns(recovered.termRuns());
     this.cache = new EntryCache(last + 1);
@@ -77,6 +86,7 @@ public final class RaftLog {
     this.cacheBytes = other.cacheBytes;
     this.snapshot = other.snapshot;
     this.first = other.first;
+    this.termBeforeFirst = other.termBeforeFirst;
     this.last = other.last;
     this.handedOut = other.handedOut;
     this.durable = other.durable;
@@ -97,6 +107,7 @@ public final class RaftLog {
     sink.put(cacheBytes);
     sink.put(snapshot);
     sink.put(first);
+    sink.put(termBeforeFirst);
     sink.put(last);
     sink.put(handedOut);
     sink.put(durable);
@@ -160,6 +171,9 @@ public final class RaftLog {
     if (index == snapshot.index()) {
       return snapshot.id().term();
     }
+    if (index == first - 1) {
+      return termBeforeFirst;
+    }
     return index >= first && index <= last ? runs.termOf(index) : UNKNOWN_TERM;
   }
 
@@ -183,7 +197,8 @@ public final class RaftLog {
       }
       at = runs.firstOfRun(at) - 1;
     }
-    return at >= snapshot.index() && snapshot.id().term() <= term ? snapshot.id() : EntryId.ZERO;
+    boolean agrees = at == first - 1 && termBeforeFirst != UNKNOWN_TERM && termBeforeFirst <= term;
+    return agrees ? new EntryId(termBeforeFirst, at) : EntryId.ZERO;
   }
 
   /** Adds an entry at the end. */
@@ -298,7 +313,7 @@ public final class RaftLog {
 
   /**
    * A snapshot at or below the applied index is durable as a file; the log may begin at {@code
-   * newFirst}.
+   * newFirst}. The current snapshot may be given again, to drop more of the entries below it.
    *
    * @return whether anything changes
    */
@@ -312,11 +327,13 @@ public final class RaftLog {
               + " with applied "
               + applied);
     }
-    if (newSnapshot.index() <= snapshot.index()) {
+    if (newSnapshot.index() < snapshot.index()
+        || (newSnapshot.index() == snapshot.index() && newFirst <= first)) {
       return false;
     }
     snapshot = newSnapshot;
     if (newFirst > first) {
+      termBeforeFirst = termOf(newFirst - 1);
       runs.compactTo(newFirst, last);
       while (cache.firstIndex() < newFirst) {
         cache.evictFirst();
@@ -338,6 +355,7 @@ public final class RaftLog {
     cache.reset(installed.index() + 1);
     snapshot = installed;
     first = installed.index() + 1;
+    termBeforeFirst = installed.id().term();
     last = installed.index();
     handedOut = last;
     commit = last;

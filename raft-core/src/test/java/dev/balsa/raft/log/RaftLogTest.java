@@ -67,7 +67,7 @@ class RaftLogTest {
     }
 
     long termOf(long index) {
-      boolean isKnown = index == snapshot || (index >= first && index <= last());
+      boolean isKnown = index >= first - 1 && index <= last();
       return !isKnown ? RaftLog.UNKNOWN_TERM : index == 0 ? 0 : entries.get((int) index - 1).term();
     }
   }
@@ -185,6 +185,31 @@ class RaftLogTest {
     assertThat(log.lastNotAbove(3, 11)).isEqualTo(new EntryId(3, 10));
     assertThat(log.lastNotAbove(2, 11)).isEqualTo(EntryId.ZERO);
     assertThat(log.lastNotAbove(9, 7)).isEqualTo(EntryId.ZERO);
+  }
+
+  @Test
+  void theTermBeforeTheFirstEntryOutlivesCompactionButNotARestart() {
+    RaftLog log = logOf(1, 2, 3, 4);
+    log.takeUnwritten();
+    log.onDurable(4);
+    log.maybeCommit(4);
+    log.onApplying(4);
+    log.onApplied(4);
+    log.maybeCompact(snapshotAt(4, 4), 3);
+    assertThat(log.copy().termOf(2)).isEqualTo(2);
+    assertThat(log.lastNotAbove(2, 4)).isEqualTo(new EntryId(2, 2));
+    assertThat(log.maybeCompact(snapshotAt(4, 4), 3)).as("nothing more to drop").isFalse();
+    assertThat(log.maybeCompact(snapshotAt(4, 4), 4)).as("the same snapshot again").isTrue();
+    assertThat(log.termOf(3)).isEqualTo(3);
+    assertThat(log.termOf(2)).isEqualTo(RaftLog.UNKNOWN_TERM);
+    List<EntryId> runs = List.of(new EntryId(4, 4));
+    RaftLog restarted =
+        new RaftLog(
+            new RecoveredLog(new HardState(4, 0, 4), snapshotAt(4, 4), 4, 4, runs, List.of()),
+            4,
+            0);
+    assertThat(restarted.termOf(3)).isEqualTo(RaftLog.UNKNOWN_TERM);
+    assertThat(restarted.lastNotAbove(3, 4)).isEqualTo(EntryId.ZERO);
   }
 
   @Test
