@@ -3,18 +3,19 @@ package dev.balsa.raft.node;
 
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
-import java.io.BufferedInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One group's state machine and everybody who waits for it.
@@ -27,6 +28,7 @@ import java.util.TreeMap;
  * @param <R> what applying a command results in
  */
 final class GroupApplier<R> {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
   private static final String STOPPED = "the node stopped before the command was applied here";
 
   private final HostParts parts;
@@ -42,6 +44,11 @@ final class GroupApplier<R> {
   private long bytesSinceView;
 
   private boolean isReportDue;
+
+  private long restoredBytes;
+
+  /** Restored since the last report; null if none was. */
+  private SnapshotMetadata restored;
 
   GroupApplier(HostParts parts, ApplyWorker worker, GroupHealth health, StateMachine<R> machine) {
     this.parts = parts;
@@ -77,12 +84,41 @@ final class GroupApplier<R> {
                   + " begins with is missing; restore the data directory, or remove this member"
                   + " from the cluster and add it anew under another id, with an empty one");
         }
-        try (InputStream in = new BufferedInputStream(new SourceStream(source))) {
-          machine.restore(in);
-        }
+        restoredBytes = source.size();
+        restoreMachine(snapshot, source);
       }
     }
     applied = snapshot.index();
+  }
+
+  private void restoreMachine(EntryId snapshot, SnapshotStore.Source source) throws IOException {
+    try {
+      SnapshotInput.restore(machine, source);
+    } catch (IOException | RuntimeException e) {
+      if (group == null) {
+        // At the start this exception goes to the caller, who may rely on its type.
+        LOG.error(
+            "member {}: group {}: {}: {}",
+            member(),
+            health.id(),
+            restoreFailure(snapshot),
+            e.toString());
+        e.addSuppressed(new IOException("group " + health.id() + ": " + restoreFailure(snapshot)));
+      }
+      throw e;
+    }
+  }
+
+  private static String restoreFailure(EntryId snapshot) {
+    return "the state machine could not restore the snapshot at index "
+        + snapshot.index()
+        + ", term "
+        + snapshot.term();
+  }
+
+  /** The size of the snapshot that was restored last; 0 if none was. */
+  long restoredBytes() {
+    return restoredBytes;
   }
 
   // ---------------------------------------------------------------- tasks
@@ -142,7 +178,7 @@ final class GroupApplier<R> {
         parts.metrics.applyNanos.record(parts.clock.nanoTime() - before);
       }
     } catch (Throwable e) {
-      health.fail("the state machine could not apply", e);
+      health.fail("the state machine could not apply " + batch.describePosition(), e);
       batch.endUnknown(STOPPED);
       return;
     }
@@ -175,10 +211,11 @@ final class GroupApplier<R> {
     try {
       restoreFrom(snapshot.id());
     } catch (Throwable e) {
-      health.fail("the state machine could not restore", e);
+      health.fail(restoreFailure(snapshot.id()), e);
       return;
     }
     parts.metrics.snapshotsInstalled.add(1);
+    restored = snapshot;
     onAppliedTo(snapshot.index());
     servePark();
   }
@@ -200,7 +237,7 @@ final class GroupApplier<R> {
             group.snapshots().onTaken(index, snapshot);
           });
     } catch (Throwable e) {
-      health.fail("the state machine could not be viewed", e);
+      health.fail("the state machine could not be viewed for a snapshot at index " + applied, e);
     }
   }
 
@@ -249,6 +286,12 @@ final class GroupApplier<R> {
   /** Tells the loop how far this is; once for all that was done in a turn. */
   void report() {
     isReportDue = false;
+    if (restored != null) {
+      SnapshotMetadata snapshot = restored;
+      long size = restoredBytes;
+      restored = null;
+      group.post(() -> group.snapshots().onRestored(snapshot, size));
+    }
     long index = applied;
     long bytes = bytesSinceView;
     group.post(() -> group.onApplied(index, bytes));
@@ -275,26 +318,8 @@ final class GroupApplier<R> {
     batch.serve(applied);
   }
 
-  /** A snapshot's bytes as a stream. */
-  private static final class SourceStream extends InputStream {
-    private final SnapshotStore.Source source;
-    private long position;
-
-    SourceStream(SnapshotStore.Source source) {
-      this.source = source;
-    }
-
-    @Override
-    public int read() throws IOException {
-      byte[] one = new byte[1];
-      return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
-    }
-
-    @Override
-    public int read(byte[] buffer, int offset, int length) throws IOException {
-      int count = source.read(position, buffer, offset, length);
-      position += Math.max(0, count);
-      return count;
-    }
+  /** This member, as log lines name it. */
+  private String member() {
+    return MemberId.text(parts.identity.member().id());
   }
 }

@@ -2,30 +2,30 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.LogRetention.Trailing;
+import dev.balsa.raft.node.SnapshotSchedule.Reason;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
-import java.io.BufferedOutputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's snapshots: taken every so many entries, fetched when the leader offers one, and
- * removed when none can need them.
+ * One group's snapshots: taken when {@link SnapshotSchedule} says so, fetched when the leader
+ * offers one, and removed when none can need them.
  *
  * <p>Viewed by the apply worker, written by the snapshot worker, fetched by the transport, and
  * decided here. The store takes one at a time, so a fetch waits for one being written and the other
@@ -36,19 +36,24 @@ import org.slf4j.LoggerFactory;
 final class GroupSnapshots {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
 
-  /** How many times what is usually kept of the log may be kept for a running transfer. */
-  private static final int MAX_RETENTION = 4;
-
-  /** For how many election timeouts a snapshot is not tried again, at most, on a full disk. */
-  private static final int MAX_ROOM_PAUSE = 60;
+  /** The longest pause before a failed snapshot is retried, in election timeouts. */
+  private static final int MAX_RETRY_PAUSE = 60;
 
   private final HostParts parts;
   private final GroupLoop<?> group;
   private final RawNode raw;
   private final SnapshotSchedule schedule;
+  private final LogBudget budget;
+  private final EntrySizes sizes = new EntrySizes();
+  private final LogRetention retention;
 
   /** The disk has no room for commands. */
   private boolean isFull;
+
+  private boolean isSpaceLow;
+
+  /** The log was found to retain too much at the start. */
+  private boolean isTrimDue;
 
   /** One is being taken here, fetched from a leader, or neither. */
   private boolean isTaking;
@@ -57,14 +62,22 @@ final class GroupSnapshots {
 
   private int failures;
 
+  /** Why the one that is being taken was begun. */
+  private Reason reason;
+
   /** Who has asked for one that is not begun yet. */
   private List<SnapshotAsk> asked = new ArrayList<>();
 
   /** Who waits for the one that is being taken. */
   private List<SnapshotAsk> awaiting = List.of();
 
-  /** Who was fetching a snapshot when the log was last compacted, and which at the latest. */
-  private TreeMap<Long, Long> transfers = new TreeMap<>();
+  /** Who has got a snapshot, and waits until the disk space that it frees is released. */
+  private final List<Answer> answers = new ArrayList<>();
+
+  private record Answer(SnapshotAsk ask, long index) {}
+
+  /** How many of the first answers wait only for a release that has begun. */
+  private int releasing;
 
   /** To be fetched next, null if none. */
   private SnapshotFetch wanted;
@@ -74,16 +87,22 @@ final class GroupSnapshots {
 
   private final Backoff pause;
 
-  /** After one that did not fit on a full disk: to write it takes the room that others need. */
-  private final Backoff roomPause;
+  /** After one that could not be written: each attempt takes time and disk space from others. */
+  private final Backoff retryPause;
+
+  /** The tick at which that pause is over; {@link Long#MAX_VALUE} if there is none. */
+  private long retryAt = Long.MAX_VALUE;
 
   /** Why the last fetch failed; told once, not with each attempt. */
   private String lastFailure;
 
-  /** The latest snapshot that the log names, if older ones are still there. */
+  /** The core has compacted its log, and no Ready has carried the record of that yet. */
+  private boolean isRecordDue;
+
+  /** The snapshot of the latest record that is on its way to the log; null if there is none. */
   private EntryId recorded;
 
-  /** The Ready whose sync makes that record durable; 0 if there is none yet. */
+  /** The Ready that carries that record. */
   private long recordedBy;
 
   GroupSnapshots(HostParts parts, GroupLoop<?> group, RawNode raw, long snapshotIndex) {
@@ -91,8 +110,19 @@ final class GroupSnapshots {
     this.group = group;
     this.raw = raw;
     this.pause = new Backoff(parts.options.electionTicks());
-    this.roomPause = new Backoff(MAX_ROOM_PAUSE * parts.options.electionTicks());
-    this.schedule = new SnapshotSchedule(parts, group.id(), snapshotIndex);
+    this.retryPause =
+        new Backoff(
+            (int)
+                Math.min(
+                    Integer.MAX_VALUE, (long) MAX_RETRY_PAUSE * parts.options.electionTicks()));
+    this.budget = parts.log.budget();
+    budget.addGroup();
+    Status status = raw.status();
+    long snapshotBytes = group.applier().restoredBytes();
+    this.retention = new LogRetention(parts.options, budget, sizes);
+    this.isTrimDue = retention.recover(parts.storage, status, snapshotBytes);
+    this.schedule = new SnapshotSchedule(parts, budget, sizes, status, snapshotIndex);
+    schedule.onSize(snapshotBytes);
   }
 
   /** How many snapshots in a row could not be written. */
@@ -102,43 +132,82 @@ final class GroupSnapshots {
 
   // ---------------------------------------------------------------- taken here
 
+  /** These entries are on their way to the state machine. */
+  void onCommitted(List<Entry> entries) {
+    for (int i = 0; i < entries.size(); i++) {
+      sizes.add(entries.get(i).bytes());
+    }
+  }
+
   void onApplied(long applied, long bytesSinceLast) {
-    schedule.onApplied(applied, bytesSinceLast);
+    schedule.onApplied(applied);
     takeIfDue();
   }
 
   private void takeIfDue() {
-    if (schedule.isDue()) {
-      maybeTake();
+    Reason due = asked.isEmpty() ? schedule.due() : Reason.REQUEST;
+    if (due != null) {
+      maybeTake(due);
     }
   }
 
+  /** All groups of the host together have passed {@code snapshotEveryBytes}. */
+  void onBudgetExceeded() {
+    schedule.onBudgetExceeded();
+    takeIfDue();
+    if (retention.exceedsShare()) {
+      // It may have been busy once. What it keeps beyond its share goes to those that are now.
+      maybeTrim(Trailing.SHARE);
+    }
+  }
+
+  /** The disk will be full soon, or no longer. */
+  void onSpaceLow(boolean low) {
+    isSpaceLow = low;
+    schedule.onSpaceLow(low);
+    takeIfDue();
+    if (low && schedule.isAutomatic()) {
+      maybeTrim(Trailing.NONE);
+    }
+  }
+
+  /** On a full disk the next one is due at once, for it lets go of the log. */
   void onStorageFull(boolean full) {
     isFull = full;
-    if (full) {
-      makeRoom();
+    schedule.onStorageFull(full);
+    if (!full && retryAt != Long.MAX_VALUE) {
+      // What failed for lack of space need not wait any longer.
+      retryAt = group.host().ticks();
+    }
+    takeIfDue();
+    if (full && schedule.isAutomatic()) {
+      maybeTrim(Trailing.NONE);
     }
   }
 
   /**
-   * On a full disk the next one is due at once, for it lets go of the log. To be called again for
-   * as long as that lasts: the last one may not have found room itself.
+   * Called periodically while the disk is full. Even what followers need is given up now: they can
+   * fetch the snapshot, whereas this member can do nothing without space.
    */
   void makeRoom() {
-    if (group.host().ticks() >= roomPause.until()) {
-      schedule.hasten();
-      takeIfDue();
+    schedule.onStorageFull(true);
+    takeIfDue();
+    Status status = raw.status();
+    if (schedule.isAutomatic() && mayTrim(status)) {
+      trim(status, status.snapshotIndex() + 1);
     }
   }
 
   /** A client wants one of the state as it is now, or later. */
   void onAsk(SnapshotAsk ask) {
     asked.add(ask);
-    maybeTake();
+    takeIfDue();
   }
 
-  private void maybeTake() {
-    if (isTaking || isFetching) {
+  private void maybeTake(Reason why) {
+    // Until the last record is durable the snapshot before it stays, and the disk need not have
+    // space for a third.
+    if (isTaking || isFetching || isRecording()) {
       return;
     }
     awaiting = asked;
@@ -147,6 +216,9 @@ final class GroupSnapshots {
       return;
     }
     isTaking = true;
+    reason = why;
+    retryAt = Long.MAX_VALUE;
+    schedule.onBegun();
     parts.applies.add(Task.of(group.applier()::takeSnapshot));
   }
 
@@ -168,28 +240,37 @@ final class GroupSnapshots {
     if (group.isStopped()) {
       return;
     }
-    if (maybeRefuse() || index <= raw.status().snapshotIndex()) {
-      onTakingEnded(raw.status().snapshotIndex());
+    long latest = raw.status().snapshotIndex();
+    if (maybeRefuse() || index <= latest) {
+      isTaking = false;
+      maybeTrim(trailing());
+      onTakingEnded(latest);
       return;
     }
     SnapshotMetadata snapshot = raw.snapshotMetadata(index);
-    parts.snapshots.add(Task.of(() -> write(snapshot, view)));
+    parts.snapshots.add(Task.of(() -> write(snapshot, view, latest)));
   }
 
   /** Called by the snapshot worker. */
-  private void write(SnapshotMetadata snapshot, StateMachine.Snapshot view) {
-    try (SnapshotStore.Sink sink = parts.storage.snapshots().create(group.id(), snapshot)) {
-      OutputStream out = new BufferedOutputStream(new GuardedStream(sink));
-      view.writeTo(out);
-      out.flush();
-      long bytes = sink.position();
-      sink.commit();
+  private void write(SnapshotMetadata snapshot, StateMachine.Snapshot view, long latest) {
+    try {
+      SnapshotStore store = parts.storage.snapshots();
+      // Nothing is fetched meanwhile, so the log cannot come to need one of these.
+      store.removeAbove(group.id(), latest);
+      long bytes;
+      try (SnapshotStore.Sink sink = store.create(group.id(), snapshot)) {
+        SnapshotOutput.write(view, sink, () -> parts.stopping);
+        bytes = sink.position();
+        sink.commit();
+      }
       group.post(() -> onWritten(snapshot, bytes));
-    } catch (IOException | RuntimeException e) {
-      // The log still has everything; it only grows on, until the next one is due.
+    } catch (Exception e) {
+      // The log still has everything; it only grows on, until a retry succeeds.
       group.post(() -> onWriteFailed(snapshot, e));
     } catch (Error e) {
-      group.health().fail("the state machine could not write its snapshot", e);
+      group
+          .health()
+          .fail("the state machine could not write its snapshot at index " + snapshot.index(), e);
     }
   }
 
@@ -201,40 +282,119 @@ final class GroupSnapshots {
       onTakingEnded(raw.status().snapshotIndex());
       return;
     }
-    failures = 0;
-    schedule.onWritten(bytes);
-    roomPause.end();
-    long first = firstIndexToKeep(snapshot.index());
-    group.touch();
-    if (raw.compact(snapshot, first)) {
+    clearFailures();
+    schedule.onWritten(snapshot.index(), bytes);
+    Status status = raw.status();
+    long first = retention.firstIndexToKeep(status, snapshot.index(), bytes, trailing());
+    long droppedBytes = sizes.between(status.firstIndex() - 1, first - 1);
+    if (compact(snapshot, first)) {
+      if (LOG.isInfoEnabled()) {
+        LOG.info(
+            "member {}: group {}: took a snapshot at index {}, term {}, {} bytes ({}); compacted {} entries, {} bytes; the log starts at index {}",
+            member(),
+            group.id(),
+            snapshot.index(),
+            snapshot.id().term(),
+            bytes,
+            reason,
+            first - status.firstIndex(),
+            droppedBytes,
+            first);
+      }
       parts.metrics.snapshotsTaken.add(1);
       parts.listener.onSnapshotTaken(group.id(), snapshot);
     }
     onTakingEnded(snapshot.index());
   }
 
-  private void onWriteFailed(SnapshotMetadata snapshot, Exception cause) {
-    if (!parts.closing) {
-      LOG.warn("group {}: snapshot {} could not be written", group.id(), snapshot.id(), cause);
+  private void clearFailures() {
+    failures = 0;
+    retryAt = Long.MAX_VALUE;
+    retryPause.end();
+  }
+
+  /** Near a full disk there is no trailing part: it may be all that fills it. */
+  private Trailing trailing() {
+    return isFull || isSpaceLow ? Trailing.NONE : Trailing.ALL;
+  }
+
+  private boolean compact(SnapshotMetadata snapshot, long first) {
+    group.touch();
+    if (!raw.compact(snapshot, first)) {
+      return false;
     }
+    isRecordDue = true;
+    retention.onCompacted(snapshot.index(), first);
+    return true;
+  }
+
+  /** Drops entries below the current snapshot that need not be kept any more. */
+  private void maybeTrim(Trailing trailing) {
+    Status status = raw.status();
+    // One that is being taken drops them anyway, unless it fails again.
+    if (mayTrim(status) && (!isTaking || failures > 0)) {
+      long bytes = schedule.snapshotBytes();
+      trim(status, retention.firstIndexToKeep(status, status.snapshotIndex(), bytes, trailing));
+    }
+  }
+
+  private boolean mayTrim(Status status) {
+    return status.firstIndex() <= status.snapshotIndex() && !raw.isRestoring();
+  }
+
+  private void trim(Status status, long first) {
+    if (first > status.firstIndex()
+        && compact(raw.snapshotMetadata(status.snapshotIndex()), first)
+        && LOG.isInfoEnabled()) {
+      LOG.info(
+          "member {}: group {}: compacted {} entries below the snapshot at index {}; the log starts at index {}",
+          member(),
+          group.id(),
+          first - status.firstIndex(),
+          status.snapshotIndex(),
+          first);
+    }
+  }
+
+  private void onWriteFailed(SnapshotMetadata snapshot, Exception cause) {
     failures++;
+    parts.metrics.snapshotFailures.add(1);
+    if (!parts.closing
+        && Integer.bitCount(failures) == 1
+        && LOG.isWarnEnabled()
+        && budget.mayWarn()) {
+      LOG.warn(
+          "member {}: group {}: cannot write a snapshot at index {}, term {} ({}); the log is not compacted until one succeeds; failures in a row: {}",
+          member(),
+          group.id(),
+          snapshot.index(),
+          snapshot.id().term(),
+          reason,
+          failures,
+          cause);
+    }
     group.touch();
     endAwaiting(ask -> ask.fail(cause));
     isTaking = false;
     schedule.onFailed(snapshot.index());
-    roomPause.begin(group.host().ticks());
+    retryPause.begin(group.host().ticks());
+    retryAt = retryPause.until();
     goOn();
   }
 
   /** There is one at this index now. */
   private void onTakingEnded(long index) {
-    endAwaiting(ask -> ask.succeed(index));
+    for (SnapshotAsk ask : awaiting) {
+      answers.add(new Answer(ask, index));
+    }
+    awaiting = List.of();
     isTaking = false;
     schedule.onLatest(index);
-    goOn();
-    if (isFull) {
-      makeRoom();
+    schedule.onStorageFull(isFull);
+    if (!isRecording()) {
+      release(null);
     }
+    goOn();
   }
 
   private void endAwaiting(Consumer<SnapshotAsk> ending) {
@@ -247,42 +407,17 @@ final class GroupSnapshots {
   /** The store has room for another one. */
   private void goOn() {
     maybeFetch();
-    if (!asked.isEmpty()) {
-      maybeTake();
-    }
+    takeIfDue();
   }
 
   /** None will be taken any more. */
   void stop(Refusal refusal) {
     endAwaiting(ask -> ask.refuse(refusal));
     awaiting = asked;
+    answers.forEach(answer -> awaiting.add(answer.ask()));
+    answers.clear();
     endAwaiting(ask -> ask.refuse(refusal));
-  }
-
-  /**
-   * A trailing part stays for members that lag a little, and, within bounds, what those need that
-   * lag more but are alive, or are fetching a snapshot now: without it, each of these would need
-   * the next snapshot as soon as it has this one. On a full disk there is no trailing part: it may
-   * be all that fills it.
-   */
-  private long firstIndexToKeep(long snapshotIndex) {
-    long trailing = isFull ? 0 : parts.options.trailingEntries();
-    long first = snapshotIndex + 1 - trailing;
-    long lowest = first - MAX_RETENTION * (parts.options.snapshotEvery() + trailing);
-    Status status = raw.status();
-    TreeMap<Long, Long> running = new TreeMap<>();
-    for (Status.PeerProgress peer : status.progress()) {
-      long needed = peer.match() + 1;
-      if (peer.state().equals("snapshot")) {
-        needed = transfers.getOrDefault(peer.id(), status.snapshotIndex());
-        running.put(peer.id(), needed);
-      }
-      if (peer.active()) {
-        first = Math.min(first, Math.max(lowest, needed));
-      }
-    }
-    transfers = running;
-    return Math.max(1, first);
+    schedule.onStopped();
   }
 
   // ---------------------------------------------------------------- fetched
@@ -314,17 +449,35 @@ final class GroupSnapshots {
     wanted = null;
     isFetching = true;
     parts.metrics.snapshotFetches.add(1);
+    // A repair holds on to a fetched snapshot that the log does not refer to yet.
+    long latest = raw.isRestoring() ? Long.MAX_VALUE : raw.status().snapshotIndex();
+    if (lastFailure == null && LOG.isInfoEnabled()) {
+      LOG.info(
+          "member {}: group {}: fetching the snapshot at index {}, term {} from member {} ({})",
+          member(),
+          group.id(),
+          fetch.snapshot().index(),
+          fetch.snapshot().id().term(),
+          fetch.from(),
+          raw.isRestoring()
+              ? "restoreFromLeader() called"
+              : "the leader has compacted entries that this member lacks");
+    }
     parts.transport.fetchSnapshot(
         new Transport.SnapshotRequest(group.id(), fetch.from(), fetch.snapshot().id()),
         new Transport.SnapshotReceiver() {
+          private volatile long bytes;
+
           @Override
           public SnapshotStore.Sink begin(long size, long digest) throws IOException {
+            bytes = size;
+            parts.storage.snapshots().removeAbove(group.id(), latest);
             return parts.storage.snapshots().receive(group.id(), fetch.snapshot(), size, digest);
           }
 
           @Override
           public void onComplete() {
-            group.post(() -> onFetched(fetch));
+            group.post(() -> onFetched(fetch, bytes));
           }
 
           @Override
@@ -334,7 +487,17 @@ final class GroupSnapshots {
         });
   }
 
-  private void onFetched(SnapshotFetch fetch) {
+  private void onFetched(SnapshotFetch fetch, long bytes) {
+    if (LOG.isInfoEnabled()) {
+      LOG.info(
+          "member {}: group {}: fetched the snapshot at index {}, term {}, {} bytes from member {}",
+          member(),
+          group.id(),
+          fetch.snapshot().index(),
+          fetch.snapshot().id().term(),
+          bytes,
+          fetch.from());
+    }
     isFetching = false;
     lastFailure = null;
     pause.end();
@@ -345,12 +508,39 @@ final class GroupSnapshots {
     }
   }
 
+  /** A fetched snapshot is on its way to the state machine. */
+  void onRestoring(SnapshotMetadata snapshot) {
+    retention.onRestoring(snapshot.index());
+    clearFailures();
+    schedule.onLatest(snapshot.index());
+  }
+
+  /** The state machine has restored it. */
+  void onRestored(SnapshotMetadata snapshot, long bytes) {
+    schedule.onSize(bytes);
+    if (LOG.isInfoEnabled()) {
+      LOG.info(
+          "member {}: group {}: installed the snapshot at index {}, term {}, {} bytes",
+          member(),
+          group.id(),
+          snapshot.index(),
+          snapshot.id().term(),
+          bytes);
+    }
+  }
+
   private void onFetchFailed(SnapshotFetch fetch, Throwable cause) {
     isFetching = false;
     if (!group.isStopped()) {
       String why = "from member " + fetch.from() + ": " + cause;
       if (!why.equals(lastFailure)) {
-        LOG.warn("group {}: snapshot {}: fetch {}", group.id(), fetch.snapshot().id(), why);
+        LOG.warn(
+            "member {}: group {}: cannot fetch the snapshot at index {}, term {} {}",
+            member(),
+            group.id(),
+            fetch.snapshot().index(),
+            fetch.snapshot().id().term(),
+            why);
       }
       lastFailure = why;
       group.touch();
@@ -361,13 +551,17 @@ final class GroupSnapshots {
     }
   }
 
-  /** The tick at which a fetch that failed is to be gone on from. */
+  /** The next tick at which {@link #onTick} has something to do. */
   long dueTick() {
-    return failed == null ? Long.MAX_VALUE : pause.until();
+    return isTrimDue ? 0 : Math.min(retryAt, failed == null ? Long.MAX_VALUE : pause.until());
   }
 
   void onTick(long now) {
-    if (now >= dueTick()) {
+    if (isTrimDue) {
+      isTrimDue = false;
+      maybeTrim(trailing());
+    }
+    if (failed != null && now >= pause.until()) {
       SnapshotFetch fetch = failed;
       failed = null;
       if (wanted == null) {
@@ -376,41 +570,88 @@ final class GroupSnapshots {
       // Else the core has been offered another one meanwhile, and waits for that.
       maybeFetch();
     }
-    if (raw.snapshotWantedAt() > 0) {
-      maybeTake();
+    if (now >= retryAt) {
+      retryAt = Long.MAX_VALUE;
+      schedule.retry();
+      takeIfDue();
+    }
+    if (retryAt == Long.MAX_VALUE && raw.snapshotWantedAt() > 0) {
+      maybeTake(Reason.PEER);
     }
   }
 
   // ---------------------------------------------------------------- removed
 
+  private boolean isRecording() {
+    return isRecordDue || recorded != null;
+  }
+
   /** This Ready is on its way to the log. */
   void onReady(Ready ready) {
-    if (ready.persist().reset() != null) {
-      recorded = ready.persist().reset().id();
-      recordedBy = 0;
+    Persist persist = ready.persist();
+    if (persist.reset() != null) {
+      recorded = persist.reset().id();
       schedule.onLatest(recorded.index());
-    } else if (ready.persist().compaction() != null) {
-      recorded = ready.persist().compaction().snapshot().id();
-      recordedBy = 0;
+    } else if (persist.compaction() != null) {
+      recorded = persist.compaction().snapshot().id();
+    } else {
+      return;
     }
-    if (recorded != null && recordedBy == 0 && ready.persist().mustSync()) {
-      recordedBy = ready.number();
-    }
+    isRecordDue = false;
+    recordedBy = ready.number();
   }
 
   /**
    * This Ready is durable. Older snapshots may go only when the record of a newer one is: after a
-   * crash the log would otherwise begin with a snapshot that is gone. That record alone is not
-   * synced; a later write's sync covers it.
+   * crash the log would otherwise begin with a snapshot that is gone.
    */
   void onPersisted(long number) {
-    if (recorded != null && recordedBy != 0 && number >= recordedBy) {
+    if (recorded != null && number >= recordedBy) {
       EntryId oldest = recorded;
       recorded = null;
-      // By way of the state machine's queue, where it may still wait to be restored from an older
-      // one: it would find that gone, and the member would stop.
-      parts.applies.add(Task.of(() -> parts.snapshots.add(Task.of(() -> retainFrom(oldest)))));
+      release(oldest);
+      takeIfDue();
     }
+  }
+
+  /** The compaction of this Ready is durable, ahead of the rest of it and of earlier Readys. */
+  void onCompactionPersisted(long number) {
+    if (number == recordedBy) {
+      onPersisted(number);
+    }
+  }
+
+  /**
+   * Removes the snapshots before {@code oldest}, unless that is null, and then answers those who
+   * asked for a snapshot, once the log engine has released its files as well.
+   */
+  private void release(EntryId oldest) {
+    int count = isRecordDue ? 0 : answers.size() - releasing;
+    if (oldest == null && count == 0) {
+      return;
+    }
+    releasing += count;
+    Runnable removal =
+        () -> {
+          if (oldest != null) {
+            retainFrom(oldest);
+          }
+          if (count > 0) {
+            parts.log.releaseSpace(() -> group.post(() -> answer(count)));
+          }
+        };
+    // By way of the state machine's queue, where it may still wait to be restored from an older
+    // one: it would find that gone, and the member would stop.
+    parts.applies.add(Task.of(() -> parts.snapshots.add(Task.of(removal))));
+  }
+
+  private void answer(int count) {
+    List<Answer> done = answers.subList(0, count);
+    for (Answer answer : done) {
+      parts.applies.add(Task.of(() -> answer.ask().succeed(answer.index())));
+    }
+    done.clear();
+    releasing -= count;
   }
 
   /** Called by the snapshot worker. */
@@ -422,18 +663,8 @@ final class GroupSnapshots {
     }
   }
 
-  /** Gives up when the node stops: a large snapshot must not hold it up. */
-  private final class GuardedStream extends FilterOutputStream {
-    GuardedStream(OutputStream out) {
-      super(out);
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) throws IOException {
-      if (parts.stopping) {
-        throw new InterruptedIOException("the node stops");
-      }
-      out.write(bytes, offset, length);
-    }
+  /** This member, as log lines name it. */
+  private String member() {
+    return MemberId.text(parts.identity.member().id());
   }
 }

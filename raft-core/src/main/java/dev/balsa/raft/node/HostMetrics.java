@@ -136,6 +136,9 @@ public final class HostMetrics {
   /** Snapshots taken here. */
   public final Counter snapshotsTaken = new Counter();
 
+  /** Snapshots that could not be written here; each attempt counts. */
+  public final Counter snapshotFailures = new Counter();
+
   /** Attempts to fetch a snapshot from a leader. */
   public final Counter snapshotFetches = new Counter();
 

@@ -2,11 +2,15 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes what the groups promise, and vouches for it: everything that waits, of all groups, with
@@ -17,10 +21,16 @@ import java.util.List;
  * before the last step. A write for which the disk has no room waits for some; one that still waits
  * when the host is to stop is given up, as a crash would.
  *
+ * <p>While writes are held back for lack of disk space, their compactions overtake them, since
+ * those free the space. That is safe: a compaction concerns only entries that are applied, and so
+ * durable.
+ *
  * <p>It sends the acknowledgements itself, so that a follower's answer does not wait for a turn of
  * the loop, and only then tells the loop.
  */
 final class LogWorker extends WorkerAgent {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
+
   /** How long a write that found no room on the disk waits before it looks again. */
   static final long LOOK_AGAIN_NANOS = 500_000_000;
 
@@ -29,6 +39,31 @@ final class LogWorker extends WorkerAgent {
   private final List<GroupWrite> writes = new ArrayList<>();
   private final List<Task> others = new ArrayList<>();
   private Runnable onStopped;
+  private final LogBudget budget;
+
+  /** The first and last task that are taken from the mailbox and not submitted; null if none. */
+  private Task waiting;
+
+  private Task lastWaiting;
+
+  /** The log engine has no space for the first of them. */
+  private boolean isHeldBack;
+
+  /** Whose compactions are being written ahead of their turn. */
+  private final List<LogWrite> overtaking = new ArrayList<>();
+
+  /** A compaction has been written, and the engine may have space to reclaim. */
+  private boolean mayReclaim;
+
+  private boolean hasWritten;
+
+  /** Whether the last submission was for reclaiming: writes get every other one. */
+  private boolean hasJustReclaimed;
+
+  /** To be run when the engine has released all the space that it can. */
+  private final List<Runnable> onReleased = new ArrayList<>();
+
+  private boolean isClosed;
 
   /** What is being written, and waits to be vouched for; null if nothing is. */
   private Task underWay;
@@ -40,6 +75,8 @@ final class LogWorker extends WorkerAgent {
 
   /** What the loops were told last. */
   private boolean isFull;
+
+  private boolean isSpaceLow;
 
   /** The write under way has found no room on the disk, and looks again when it is time. */
   private boolean waitsForRoom;
@@ -55,6 +92,32 @@ final class LogWorker extends WorkerAgent {
     super("log", parts.writes, parts);
     this.parts = parts;
     this.mailbox = parts.writes;
+    this.budget = new LogBudget(parts);
+  }
+
+  /** The byte totals of the groups that share this log. For any thread. */
+  LogBudget budget() {
+    return budget;
+  }
+
+  /** Has the engine release unused disk space, and then runs {@code done}. For any thread. */
+  void releaseSpace(Runnable done) {
+    mailbox.add(new Release(done));
+  }
+
+  /** Does not wait behind writes that are held back. */
+  private final class Release extends Task {
+    private final Runnable done;
+
+    Release(Runnable done) {
+      this.done = done;
+    }
+
+    @Override
+    void run() {
+      onReleased.add(done);
+      mayReclaim = true;
+    }
   }
 
   /**
@@ -74,12 +137,8 @@ final class LogWorker extends WorkerAgent {
 
   @Override
   int work() {
-    if (underWay == null) {
-      underWay = mailbox.takeAll();
-      if (underWay == null) {
-        return 0;
-      }
-      submit();
+    if (submission == null && !begin()) {
+      return 0;
     }
     if (waitsForRoom && !mayWait) {
       giveUp();
@@ -97,7 +156,14 @@ final class LogWorker extends WorkerAgent {
 
   @Override
   public long dueNanos() {
-    return waitsForRoom ? lookAgainNanos : Long.MAX_VALUE;
+    if (submission != null) {
+      return waitsForRoom ? lookAgainNanos : Long.MAX_VALUE;
+    }
+    if (mayReclaim || (waiting != null && !isHeldBack)) {
+      // Due already, and no longer in the mailbox that would wake this worker.
+      return submittedNanos;
+    }
+    return isHeldBack ? lookAgainNanos : Long.MAX_VALUE;
   }
 
   private void giveUp() {
@@ -106,26 +172,126 @@ final class LogWorker extends WorkerAgent {
     submission = null;
   }
 
-  /** Hands to the log engine what is to be written. */
-  private void submit() {
+  private boolean mayWrite() {
+    return !parts.hasFailed() && !hasGivenUp && !isClosed;
+  }
+
+  /** Hands the next piece of work to the log engine; false if there is none now. */
+  private boolean begin() {
+    boolean hasNewCompaction = takeMail();
     writes.clear();
-    for (Task task = underWay; task != null; task = task.next) {
-      if (task instanceof LogWrite write) {
-        if (!write.persist.isEmpty()) {
-          writes.add(new GroupWrite(write.group.id(), write.persist));
-        }
+    hasGivenUp |= isHeldBack && !mayWait;
+    isHeldBack &= mayWrite();
+    submittedNanos = parts.clock.nanoTime();
+    try {
+      if (isHeldBack && hasNewCompaction && submitCompactions()) {
+        return true;
+      }
+      boolean isWriteDue = waiting != null && (!isHeldBack || submittedNanos - lookAgainNanos >= 0);
+      if (mayReclaim && !(isWriteDue && hasJustReclaimed)) {
+        submitReclaim();
+        return true;
+      }
+      hasJustReclaimed = false;
+      if (isWriteDue) {
+        submitWaiting();
+      }
+      return isWriteDue;
+    } catch (Throwable e) {
+      onFailed(e);
+      return true;
+    }
+  }
+
+  /** Appends what has arrived to what waits; returns whether a compaction is among it. */
+  private boolean takeMail() {
+    boolean hasCompaction = false;
+    Task task = mailbox.takeAll();
+    while (task != null) {
+      Task following = task.next;
+      task.next = null;
+      if (task instanceof Release) {
+        task.run();
       } else {
+        hasCompaction |= task instanceof LogWrite write && write.persist.compaction() != null;
+        if (waiting == null) {
+          waiting = task;
+        } else {
+          lastWaiting.next = task;
+        }
+        lastWaiting = task;
+      }
+      task = following;
+    }
+    return hasCompaction;
+  }
+
+  /**
+   * Submits everything that waits; if there is no space for that, the first; else holds all back.
+   */
+  private void submitWaiting() throws IOException {
+    Task last = lastWaiting;
+    if (!allocate(last)) {
+      last = waiting;
+      if (last == lastWaiting || !allocate(last)) {
+        isHeldBack = true;
+        lookAgainNanos = submittedNanos + LOOK_AGAIN_NANOS;
+        submitCompactions();
+        return;
+      }
+    }
+    isHeldBack = false;
+    underWay = waiting;
+    waiting = last.next;
+    lastWaiting = waiting == null ? null : lastWaiting;
+    last.next = null;
+    for (Task task = underWay; task != null; task = task.next) {
+      if (!(task instanceof LogWrite)) {
         others.add(task);
       }
     }
-    if (writes.isEmpty() || parts.hasFailed() || hasGivenUp) {
-      return;
-    }
-    submittedNanos = parts.clock.nanoTime();
-    try {
+    if (!writes.isEmpty() && mayWrite()) {
       submission = parts.storage.submit(List.copyOf(writes));
-    } catch (Throwable e) {
-      onFailed(e);
+    }
+  }
+
+  /** Collects the writes that wait, up to {@code last}; returns whether there is space for them. */
+  private boolean allocate(Task last) throws IOException {
+    writes.clear();
+    for (Task task = waiting; task != last.next; task = task.next) {
+      if (task instanceof LogWrite write && !write.persist.isEmpty()) {
+        writes.add(new GroupWrite(write.group.id(), write.toWrite()));
+      }
+    }
+    return writes.isEmpty() || !mayWrite() || parts.storage.allocate(writes);
+  }
+
+  /** Submits the compactions of the writes that are held back; false if there are none. */
+  private boolean submitCompactions() throws IOException {
+    writes.clear();
+    for (Task task = waiting; task != null; task = task.next) {
+      if (task instanceof LogWrite write) {
+        Persist compaction = write.takeCompaction();
+        if (compaction != null) {
+          writes.add(new GroupWrite(write.group.id(), compaction));
+          overtaking.add(write);
+        }
+      }
+    }
+    if (!writes.isEmpty()) {
+      submission = parts.storage.submit(List.copyOf(writes));
+    }
+    return submission != null;
+  }
+
+  /** Submits a slice of reclaiming, if there is anything left to reclaim. */
+  private void submitReclaim() throws IOException {
+    submission = mayWrite() && mayWait ? parts.storage.reclaim(!onReleased.isEmpty()) : null;
+    hasJustReclaimed = submission != null;
+    if (submission == null) {
+      mayReclaim = false;
+      onReleased.forEach(Runnable::run);
+      onReleased.clear();
     }
   }
 
@@ -153,9 +319,22 @@ final class LogWorker extends WorkerAgent {
   }
 
   private void onWritten() {
+    // Space may have been freed for what is held back.
+    lookAgainNanos = parts.clock.nanoTime();
+    if (writes.isEmpty()) {
+      return;
+    }
+    // The last process may have ended before it had reclaimed everything.
+    mayReclaim |= !hasWritten;
+    hasWritten = true;
+    for (LogWrite write : overtaking) {
+      write.group.post(() -> write.group.snapshots().onCompactionPersisted(write.number));
+    }
     boolean mustSync = false;
     for (int i = 0; i < writes.size(); i++) {
-      mustSync |= writes.get(i).persist().mustSync();
+      Persist persist = writes.get(i).persist();
+      mustSync |= persist.mustSync();
+      mayReclaim |= persist.compaction() != null || persist.reset() != null;
     }
     parts.metrics.writeNanos.record(parts.clock.nanoTime() - submittedNanos);
     parts.metrics.readysPerWrite.record(writes.size());
@@ -165,6 +344,7 @@ final class LogWorker extends WorkerAgent {
   private void finish() {
     Task written = underWay;
     underWay = null;
+    overtaking.clear();
     vouch(written);
     // Who only waits for its turn has it now that all of this is written and sent.
     others.forEach(Task::run);
@@ -182,13 +362,42 @@ final class LogWorker extends WorkerAgent {
 
   /** Tells all groups when room runs out, and when there is some again. */
   private void watchStorage() {
-    if (parts.hasFailed() || parts.storage.isStorageFull() == isFull) {
+    if (parts.hasFailed() || isClosed) {
       return;
     }
-    boolean full = !isFull;
+    parts.storage.reserveSnapshotSpace(budget.nextSnapshotBytes());
+    watchLowSpace();
+    // What is left waiting after the first write alone had space may be held back again.
+    boolean full = isHeldBack || parts.storage.isStorageFull() || (isFull && waiting != null);
+    if (full == isFull) {
+      return;
+    }
     isFull = full;
+    if (!full) {
+      LOG.info("member {}: storage has space again; commands are accepted", member());
+    } else if (LOG.isWarnEnabled()) {
+      LOG.warn(
+          "member {}: storage is full ({}); commands are refused until {}",
+          member(),
+          isHeldBack || waitsForRoom ? "a write waits for disk space" : "the log cannot grow",
+          parts.options.snapshotEvery() == 0
+              ? "disk space is freed or takeSnapshot() is called (snapshotEvery=0)"
+              : "a snapshot of about "
+                  + budget.nextSnapshotBytes()
+                  + " bytes has compacted the log or disk space is freed");
+    }
     for (HostLoop loop : parts.loops) {
       loop.post(Task.of(() -> loop.onStorageFull(full)));
+    }
+  }
+
+  private void watchLowSpace() {
+    boolean low = parts.storage.isStorageLow();
+    if (low != isSpaceLow) {
+      isSpaceLow = low;
+      for (HostLoop loop : parts.loops) {
+        loop.post(Task.of(() -> loop.tellGroups(group -> group.snapshots().onSpaceLow(low))));
+      }
     }
   }
 
@@ -228,6 +437,7 @@ final class LogWorker extends WorkerAgent {
   }
 
   private void close() {
+    isClosed = true;
     try {
       parts.storage.close();
     } catch (IOException | RuntimeException e) {
@@ -236,5 +446,10 @@ final class LogWorker extends WorkerAgent {
     Runnable stopped = onStopped;
     onStopped = null;
     stopped.run();
+  }
+
+  /** This member, as log lines name it. */
+  private String member() {
+    return MemberId.text(parts.identity.member().id());
   }
 }

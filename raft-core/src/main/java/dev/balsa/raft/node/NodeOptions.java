@@ -7,6 +7,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
+import java.util.Objects;
 
 /**
  * The settings of a {@link RaftHost}; the same for all its groups.
@@ -27,9 +28,11 @@ import java.time.Duration;
  *     cannot take what the leader has appended stops
  * @param snapshotEvery after how many applied entries a snapshot is taken; up to a quarter fewer,
  *     so that members do not all take theirs at once, and more if these entries have less than a
- *     quarter of the last snapshot's bytes. 0 for never
+ *     quarter of the last snapshot's bytes. 0 for never: no automatic snapshots at all, whatever
+ *     {@code snapshotEveryBytes} says and however full the disk is. {@link Long#MAX_VALUE} for
+ *     snapshots by size only. Default 100,000
  * @param trailingEntries how many entries below a snapshot stay in the log, so that a member that
- *     lags a little needs no snapshot
+ *     lags a little needs no snapshot; fewer if they exceed {@code trailingBytes}. Default 10,000
  * @param loops how many loops the groups are spread over, at least 1; more than one pays only with
  *     many groups and cores to spare
  * @param logOnLoop whether the first loop's thread also writes the log: for engines that write to
@@ -46,6 +49,12 @@ import java.time.Duration;
  * @param entryCacheBytes how many bytes of durable entries all groups together keep in memory, for
  *     members that lag a little: each has an equal share, but at least 16 KiB if there is as much.
  *     What is not in memory is read from the log
+ * @param snapshotEveryBytes after how many bytes of applied entries, of all groups together,
+ *     snapshots are taken, at least 1; up to a quarter fewer. A group also waits until its entries
+ *     have half the bytes of its last snapshot. Default 64 MiB; see {@code docs/disk-usage.md}
+ * @param trailingBytes how many bytes of trailing entries all groups together keep, at least 0. For
+ *     a live follower that lags further, a leader keeps up to {@code snapshotEveryBytes} more, or
+ *     the size of the group's snapshot if that is larger. Default 16 MiB
  */
 public record NodeOptions(
     Duration tick,
@@ -65,7 +74,11 @@ public record NodeOptions(
     boolean checkQuorum,
     int maxBytesPerAppend,
     long maxUncommittedBytes,
-    long entryCacheBytes) {
+    long entryCacheBytes,
+    long snapshotEveryBytes,
+    long trailingBytes) {
+  private static final long DEFAULT_SNAPSHOT_EVERY_BYTES = 64L << 20;
+  private static final long DEFAULT_TRAILING_BYTES = 16L << 20;
   private static final Duration MAX_TIMEOUT = Duration.ofDays(365);
 
   /** With less, what was just written would have to be read back to be applied. */
@@ -75,15 +88,94 @@ public record NodeOptions(
   public static final NodeOptions DEFAULTS = builder().build();
 
   public NodeOptions {
-    require(tick.toMillis() >= 1, "tick is at least 1 ms");
-    require(requestTimeout.compareTo(tick) >= 0, "requestTimeout is at least one tick");
-    require(requestTimeout.compareTo(MAX_TIMEOUT) <= 0, "requestTimeout is at most 365 days");
-    require(inboxCapacity >= 1, "inboxCapacity is at least 1");
-    require(maxCommandBytes >= 1, "maxCommandBytes is at least 1");
-    require(inboxBytes >= maxCommandBytes, "inboxBytes is at least maxCommandBytes");
-    require(snapshotEvery >= 0, "snapshotEvery is at least 0");
-    require(trailingEntries >= 0, "trailingEntries is at least 0");
-    require(loops >= 1, "loops is at least 1");
+    Objects.requireNonNull(tick, "tick");
+    Objects.requireNonNull(requestTimeout, "requestTimeout");
+    require(
+        tick.compareTo(Duration.ofMillis(1)) >= 0,
+        "tick must be at least 1 ms (tick=" + tick + ")");
+    requireAtLeast("requestTimeout", requestTimeout, "tick", tick);
+    require(
+        requestTimeout.compareTo(MAX_TIMEOUT) <= 0,
+        "requestTimeout must be at most 365 days (requestTimeout=" + requestTimeout + ")");
+    requireAtLeast("inboxCapacity", inboxCapacity, 1);
+    requireAtLeast("maxCommandBytes", maxCommandBytes, 1);
+    requireAtLeast("inboxBytes", inboxBytes, "maxCommandBytes", (long) maxCommandBytes);
+    requireAtLeast("snapshotEvery", snapshotEvery, 0);
+    requireAtLeast("trailingEntries", trailingEntries, 0);
+    requireAtLeast("loops", loops, 1);
+    requireAtLeast("snapshotEveryBytes", snapshotEveryBytes, 1);
+    requireAtLeast("trailingBytes", trailingBytes, 0);
+    requireAtLeast("heartbeatTicks", heartbeatTicks, 1);
+    requireAtLeast("electionTicks", electionTicks, 2);
+    requireAtLeast("maxBytesPerAppend", maxBytesPerAppend, 1);
+    requireAtLeast("maxUncommittedBytes", maxUncommittedBytes, 1);
+    requireAtLeast("entryCacheBytes", entryCacheBytes, 0);
+  }
+
+  /** Settings with the default {@code snapshotEveryBytes} and {@code trailingBytes}. */
+  public NodeOptions(
+      Duration tick,
+      int electionTicks,
+      int heartbeatTicks,
+      Duration requestTimeout,
+      int inboxCapacity,
+      long inboxBytes,
+      int maxCommandBytes,
+      long snapshotEvery,
+      long trailingEntries,
+      int loops,
+      boolean logOnLoop,
+      boolean applyOnLoop,
+      long seed,
+      boolean preVote,
+      boolean checkQuorum,
+      int maxBytesPerAppend,
+      long maxUncommittedBytes,
+      long entryCacheBytes) {
+    this(
+        tick,
+        electionTicks,
+        heartbeatTicks,
+        requestTimeout,
+        inboxCapacity,
+        inboxBytes,
+        maxCommandBytes,
+        snapshotEvery,
+        trailingEntries,
+        loops,
+        logOnLoop,
+        applyOnLoop,
+        seed,
+        preVote,
+        checkQuorum,
+        maxBytesPerAppend,
+        maxUncommittedBytes,
+        entryCacheBytes,
+        DEFAULT_SNAPSHOT_EVERY_BYTES,
+        DEFAULT_TRAILING_BYTES);
+  }
+
+  private static void requireAtLeast(String option, long value, long least) {
+    require(
+        value >= least, option + " must be at least " + least + " (" + option + "=" + value + ")");
+  }
+
+  private static <T extends Comparable<T>> void requireAtLeast(
+      String option, T value, String other, T least) {
+    require(
+        value.compareTo(least) >= 0,
+        option
+            + " must be at least "
+            + other
+            + " ("
+            + option
+            + "="
+            + value
+            + ", "
+            + other
+            + "="
+            + least
+            + ")");
   }
 
   private static void require(boolean holds, String rule) {
@@ -118,6 +210,8 @@ public record NodeOptions(
     builder.maxBytesPerAppend = maxBytesPerAppend;
     builder.maxUncommittedBytes = maxUncommittedBytes;
     builder.entryCacheBytes = entryCacheBytes;
+    builder.snapshotEveryBytes = snapshotEveryBytes;
+    builder.trailingBytes = trailingBytes;
     return builder;
   }
 
@@ -133,6 +227,16 @@ public record NodeOptions(
 
   /** What the core of one group is told. */
   RaftConfig coreConfig(MemberId self, long group, long bootEpoch) {
+    // Not in the constructor: a program may set the two in successive calls of options(...), each
+    // of
+    // which builds.
+    require(
+        electionTicks >= 2L * heartbeatTicks,
+        "electionTicks must be at least 2 * heartbeatTicks (electionTicks="
+            + electionTicks
+            + ", heartbeatTicks="
+            + heartbeatTicks
+            + ")");
     return RaftConfig.builder(self)
         .group(group)
         .bootEpoch(bootEpoch)
@@ -168,6 +272,8 @@ public record NodeOptions(
     private int maxBytesPerAppend = 1 << 20;
     private long maxUncommittedBytes = 64L << 20;
     private long entryCacheBytes = 64L << 20;
+    private long snapshotEveryBytes = DEFAULT_SNAPSHOT_EVERY_BYTES;
+    private long trailingBytes = DEFAULT_TRAILING_BYTES;
 
     private Builder() {}
 
@@ -213,6 +319,18 @@ public record NodeOptions(
 
     public Builder trailingEntries(long trailingEntries) {
       this.trailingEntries = trailingEntries;
+      return this;
+    }
+
+    /** See {@link NodeOptions#snapshotEveryBytes()}. In bytes, at least 1; default 64 MiB. */
+    public Builder snapshotEveryBytes(long snapshotEveryBytes) {
+      this.snapshotEveryBytes = snapshotEveryBytes;
+      return this;
+    }
+
+    /** See {@link NodeOptions#trailingBytes()}. In bytes, at least 0; default 16 MiB. */
+    public Builder trailingBytes(long trailingBytes) {
+      this.trailingBytes = trailingBytes;
       return this;
     }
 
@@ -264,7 +382,7 @@ public record NodeOptions(
     /**
      * The settings.
      *
-     * @throws IllegalArgumentException naming the rule that one of them breaks
+     * @throws IllegalArgumentException naming the option, its value and the limit that it breaks
      */
     public NodeOptions build() {
       return new NodeOptions(
@@ -285,7 +403,9 @@ public record NodeOptions(
           checkQuorum,
           maxBytesPerAppend,
           maxUncommittedBytes,
-          entryCacheBytes);
+          entryCacheBytes,
+          snapshotEveryBytes,
+          trailingBytes);
     }
   }
 }

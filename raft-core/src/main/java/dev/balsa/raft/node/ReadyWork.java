@@ -120,12 +120,14 @@ final class ReadyWork<R> {
     SnapshotMetadata restore = now.restore();
     if (restore != null) {
       clients.onRestored(restore.index());
+      snapshots.onRestoring(restore);
       parts.applies.add(applier.restoring(restore));
       parts.listener.onSnapshotInstalled(group.id(), restore);
     }
     List<Entry> committed = now.committed();
     if (!committed.isEmpty()) {
       parts.metrics.entriesCommitted.add(committed.size());
+      snapshots.onCommitted(committed);
       Proposal<R>[] awaited = clients.onCommitted(committed);
       parts.applies.add(applier.applying(committed, awaited));
     }

@@ -7,13 +7,15 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Durable log and hard state of many groups, in one stream.
  *
  * <p><b>Threads.</b> {@link #bootstrap}, {@link #recover}, {@link #write}, {@link #submit} and what
- * it returns, {@link #isStorageFull}, {@link #retryStorage} and {@link #close} are called by one
- * thread at a time, the log worker's. {@link #read} may be called by another thread at any time.
+ * it returns, {@link #isStorageFull}, {@link #retryStorage}, the other methods that manage disk
+ * space and {@link #close} are called by one thread at a time, the log worker's. {@link #read} and
+ * {@link #entryBytes} may be called by another thread at any time.
  *
  * <p><b>Errors.</b> An {@link IOException} from {@code write} is final: the engine accepts no
  * further write, because after a failed fsync nobody knows what is on the disk. The node stops.
@@ -100,6 +102,15 @@ public interface LogEngine extends AutoCloseable {
   List<Entry> read(long group, IndexRange range, int maxBytes) throws IOException;
 
   /**
+   * The size of one durable entry by {@link Entry#bytes()}, or -1 if the log does not hold it. The
+   * host asks when a group starts, for the entries below its snapshot. The default reads the entry.
+   */
+  default int entryBytes(long group, long index) throws IOException {
+    List<Entry> found = read(group, new IndexRange(index, index), 1);
+    return found.isEmpty() ? -1 : found.get(0).bytes();
+  }
+
+  /**
    * Whether room is running out: what is under way can still be written, and little more. The host
    * then takes no further commands. Asked by the log worker after each write.
    */
@@ -112,6 +123,47 @@ public interface LogEngine extends AutoCloseable {
    * long as there is none. Whether some was found, {@code isStorageFull} tells, if not at once.
    */
   default void retryStorage() {}
+
+  /**
+   * Whether storage will be full soon unless the log is compacted. The host then takes snapshots
+   * early and keeps no trailing entries. Asked after each write, so it must be cheap.
+   */
+  default boolean isStorageLow() {
+    return false;
+  }
+
+  /**
+   * Asks the engine to leave this many bytes of the disk free for the next snapshot: it should
+   * report {@link #isStorageFull} rather than grow the log into them. Called after each write; 0 if
+   * the host takes no automatic snapshots.
+   */
+  default void reserveSnapshotSpace(long bytes) {}
+
+  /**
+   * Allocates the disk space for these writes, which are submitted next if the result is true.
+   *
+   * <p>After false the host holds them back, and all later ones, and asks again from time to time.
+   * Meanwhile it submits their compactions alone, without calling this method: those are what frees
+   * space, so an engine should always keep enough for them.
+   *
+   * @throws IOException as {@link #write} does
+   */
+  default boolean allocate(List<GroupWrite> writes) throws IOException {
+    return true;
+  }
+
+  /**
+   * Begins one bounded slice of the work that frees disk space after a compaction, such as copying
+   * the few live entries out of an old file. The host advances it like a write, and calls again
+   * between writes until the result is null.
+   *
+   * @param releaseUnused whether to also delete files that are only kept for reuse
+   * @return null if there is nothing left to do
+   * @throws IOException as {@link #write} does
+   */
+  default @Nullable Submission reclaim(boolean releaseUnused) throws IOException {
+    return null;
+  }
 
   /** The snapshots that belong to this log. */
   SnapshotStore snapshots();

@@ -32,8 +32,18 @@ public interface SnapshotStore {
    */
   Source open(long group, EntryId id) throws IOException;
 
-  /** Removes finished snapshots older than {@code id}, except those being read. */
+  /**
+   * Removes finished snapshots older than {@code id}. One that is being read stays at least until
+   * its last reader closes it.
+   */
   void retainFrom(long group, EntryId id) throws IOException;
+
+  /**
+   * Removes finished snapshots with an index above {@code index}, except those being read. The log
+   * never came to refer to them, because of a crash or a change of leader. Called before another
+   * snapshot is written, to make space for it. The default leaves them to {@link #retainFrom}.
+   */
+  default void removeAbove(long group, long index) throws IOException {}
 
   /** A snapshot being written. Closing without {@link #commit} leaves it unfinished. */
   abstract class Sink extends OutputStream {

@@ -2,7 +2,9 @@
 package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Refusal;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -29,7 +31,9 @@ class NodeOptionsTest {
           false,
           13,
           14,
-          15);
+          15,
+          16,
+          17);
 
   @Test
   void aBuilderStartsFromAllOfThem() throws Exception {
@@ -39,6 +43,55 @@ class NodeOptionsTest {
           .isNotEqualTo(option.getAccessor().invoke(NodeOptions.DEFAULTS));
     }
     assertThat(OTHERS.toBuilder().build()).isEqualTo(OTHERS);
+  }
+
+  @Test
+  void theConstructorWithoutByteLimitsGivesTheirDefaults() {
+    NodeOptions options =
+        new NodeOptions(
+            Duration.ofMillis(100),
+            10,
+            1,
+            Duration.ofSeconds(5),
+            16_384,
+            64L << 20,
+            4 << 20,
+            100_000,
+            10_000,
+            1,
+            false,
+            false,
+            1,
+            true,
+            true,
+            1 << 20,
+            64L << 20,
+            64L << 20);
+    assertThat(options).isEqualTo(NodeOptions.DEFAULTS);
+  }
+
+  @Test
+  void errorsNameOptionValueAndLimit() {
+    assertThatThrownBy(() -> NodeOptions.builder().trailingBytes(-1).build())
+        .hasMessage("trailingBytes must be at least 0 (trailingBytes=-1)");
+    assertThatThrownBy(() -> NodeOptions.builder().snapshotEveryBytes(0).build())
+        .hasMessage("snapshotEveryBytes must be at least 1 (snapshotEveryBytes=0)");
+    assertThatThrownBy(() -> NodeOptions.builder().maxBytesPerAppend(0).build())
+        .hasMessage("maxBytesPerAppend must be at least 1 (maxBytesPerAppend=0)");
+    assertThatThrownBy(() -> NodeOptions.builder().inboxBytes(5).build())
+        .hasMessage(
+            "inboxBytes must be at least maxCommandBytes (inboxBytes=5, maxCommandBytes=4194304)");
+    assertThatThrownBy(
+            () -> new TestCluster(1, 1, options -> options.electionTicks(3).heartbeatTicks(2)))
+        .hasMessage(
+            "electionTicks must be at least 2 * heartbeatTicks (electionTicks=3, heartbeatTicks=2)");
+  }
+
+  @Test
+  void heartbeatTicksMayBeRaisedBeforeElectionTicks() {
+    NodeOptions first = NodeOptions.builder().heartbeatTicks(10).build();
+    NodeOptions second = first.toBuilder().electionTicks(50).build();
+    assertThat(second.coreConfig(new MemberId(1, 1), 1, 1).heartbeatTicks()).isEqualTo(10);
   }
 
   @Test

@@ -30,6 +30,19 @@ class SnapshotStoryTest {
     cluster.tick(2);
   }
 
+  private void crashAndBeMissed(TestMember member) {
+    cluster.crash(member.id);
+    awaitMissed(member);
+  }
+
+  /** Until then the leader keeps the entries that it lacks. */
+  private void awaitMissed(TestMember member) {
+    cluster.tickUntil(
+        () ->
+            cluster.leader().status().progress().stream()
+                .noneMatch(peer -> peer.id() == member.id && peer.active()));
+  }
+
   @Test
   void aSnapshotIsTakenEverySoManyEntriesAndTheLogKeepsATail() {
     propose(25);
@@ -77,14 +90,16 @@ class SnapshotStoryTest {
     EntryId latest = leader.taken.get(leader.taken.size() - 1).id();
     assertThat(isThere(leader, oldest)).isFalse();
     assertThat(isThere(leader, latest)).isTrue();
-    // The record that names a snapshot is synced by a later write only.
-    while (leader.taken.get(leader.taken.size() - 1).id().equals(latest)) {
-      leader.node().propose(Tally.command("one more"));
-      cluster.settle();
-    }
-    assertThat(isThere(leader, latest)).isTrue();
-    propose(1);
-    assertThat(isThere(leader, latest)).isFalse();
+    leader.held.add("log");
+    CompletableFuture<Long> taken = leader.node().takeSnapshot();
+    cluster.settle();
+    assertThat(leader.status().snapshotIndex()).isGreaterThan(latest.index());
+    assertThat(isThere(leader, latest)).as("the record of the next is not durable").isTrue();
+    assertThat(taken).isNotDone();
+    leader.held.clear();
+    cluster.settle();
+    assertThat(isThere(leader, latest)).as("gone without a further write").isFalse();
+    assertThat(taken).isCompleted();
   }
 
   private static boolean isThere(TestMember member, EntryId snapshot) throws IOException {
@@ -96,7 +111,7 @@ class SnapshotStoryTest {
   @Test
   void aMemberThatMissedWhatIsCompactedGetsTheSnapshot() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     cluster.start(lagging.id);
     cluster.tickUntil(() -> lagging.machine().commands().size() == 30);
@@ -110,7 +125,7 @@ class SnapshotStoryTest {
   @Test
   void aMemberThatGotASnapshotRestartsFromIt() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     cluster.start(lagging.id);
     cluster.tickUntil(() -> lagging.machine().commands().size() == 30);
@@ -123,7 +138,7 @@ class SnapshotStoryTest {
   @Test
   void aTransferThatBreaksOffIsTakenUpAgain() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     TestMember leader = cluster.leader();
     cluster.start(lagging.id);
@@ -177,7 +192,7 @@ class SnapshotStoryTest {
   @Test
   void aLeadersSnapshotDoesNotWaitForThatOfAnEarlierOne() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     TestMember old = cluster.leader();
     old.transport.answerNoFetch();
@@ -191,7 +206,7 @@ class SnapshotStoryTest {
   /** A follower that lacks all, of a leader that offers a snapshot and cannot open it. */
   private TestMember memberWhoseLeaderHasLostItsSnapshot() throws IOException {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     loseSnapshots(cluster.leader());
     cluster.start(lagging.id);
@@ -216,12 +231,13 @@ class SnapshotStoryTest {
   @Test
   void aStateMachineThatIsStillToBeRestoredFindsItsSnapshot() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     cluster.start(lagging.id);
     lagging.held.add("apply");
     cluster.tickUntil(() -> lagging.installed.size() == 1);
     cluster.cutOff(lagging.id);
+    awaitMissed(lagging);
     propose(30);
     cluster.network.healAll();
     cluster.tickUntil(() -> lagging.status().snapshotIndex() > lagging.installed.get(0).index());
@@ -239,6 +255,7 @@ class SnapshotStoryTest {
     lagging.held.add("apply");
     propose(10);
     cluster.cutOff(lagging.id);
+    awaitMissed(lagging);
     propose(30);
     lagging.held.add("loop");
     cluster.network.healAll();
@@ -360,7 +377,7 @@ class SnapshotStoryTest {
   @Test
   void whoeverAsksWhileOneIsFetchedIsNotForgotten() {
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(30);
     cluster.start(lagging.id);
     lagging.held.add("loop");
@@ -540,7 +557,7 @@ class SnapshotStoryTest {
         new TestCluster(
             3, 1, options -> options.snapshotEvery(10).trailingEntries(0).electionTicks(50));
     TestMember lagging = cluster.follower();
-    cluster.crash(lagging.id);
+    crashAndBeMissed(lagging);
     propose(15);
     TestMember leader = cluster.leader();
     cluster.start(lagging.id);

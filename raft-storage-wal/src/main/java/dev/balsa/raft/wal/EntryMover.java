@@ -53,6 +53,7 @@ final class EntryMover {
   private final SegmentUsage usage;
   private final EntryReader reader;
   private final SegmentWriter writer;
+  private final Spares spares;
   private final List<Move> moves = new ArrayList<>();
 
   // How far the segment has been searched.
@@ -63,19 +64,24 @@ final class EntryMover {
   /** Entries are not there, or not intact: they are left where they are. */
   private boolean isStuck;
 
+  /** Segments that end at or below this log position may be emptied without waiting for writes. */
+  private long reclaimBelow;
+
   EntryMover(
       WalConfig config,
       Groups groups,
       SegmentTable segments,
       SegmentUsage usage,
       EntryReader reader,
-      SegmentWriter writer) {
+      SegmentWriter writer,
+      Spares spares) {
     this.config = config;
     this.groups = groups;
     this.segments = segments;
     this.usage = usage;
     this.reader = reader;
     this.writer = writer;
+    this.spares = spares;
   }
 
   private boolean isNeeded() {
@@ -85,6 +91,30 @@ final class EntryMover {
     }
     long needed = usage.neededShare();
     return usage.diskBytes() > needed + needed / 2 * (config.diskFactor() - 1) + slack;
+  }
+
+  /** The log has been compacted. One pass over it is allowed, so that reclaiming ends. */
+  void onCompaction() {
+    reclaimBelow = writer.durablePosition();
+  }
+
+  /** Whether a write that holds nothing but copies is worth it now. */
+  boolean mayReclaim() {
+    return !isStuck
+        && segments.oldest().header().endPosition() <= reclaimBelow
+        && isNeeded()
+        && affordableBytes() > 0;
+  }
+
+  /**
+   * On a disk that is nearly full, copies must fit into the files that exist, with space to spare.
+   */
+  private long affordableBytes() {
+    if (!spares.isFull() && !spares.isLow()) {
+      return config.batchBytes();
+    }
+    long space = writer.bytesLeft() + (long) spares.count() * config.segmentBytes();
+    return Math.min(config.batchBytes(), (space - 2L * WriteSpace.compactionBytes(config)) / 4);
   }
 
   /** Adds copies to what is being written, which is this long. */
@@ -100,12 +130,13 @@ final class EntryMover {
     }
     long budget = Math.max(config.segmentBytes() / COPIES_PER_SEGMENT, COPY_FACTOR * writtenBytes);
     try {
-      copy((int) Math.min(config.batchBytes(), budget));
+      copy((int) Math.max(0, Math.min(affordableBytes(), budget)));
     } catch (WalException | FileNotFoundException e) {
       isStuck = true;
       LOG.warn("{} cannot be given up: what is needed of it cannot be read", segment.path(), e);
     } catch (IOException e) {
       // Too many open files, say. The next write tries it again.
+      reclaimBelow = 0;
       LOG.debug("{} cannot be opened now", segment.path(), e);
     }
   }

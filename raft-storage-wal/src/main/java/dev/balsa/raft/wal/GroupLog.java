@@ -205,6 +205,11 @@ final class GroupLog {
     return at >= index.from() && at < index.end();
   }
 
+  /** The size of an entry by {@link Entry#bytes()}; -1 if it is not held. */
+  int entryBytes(long at) {
+    return holds(at) ? Entry.OVERHEAD_BYTES + index.length(at) : -1;
+  }
+
   /** The entry just appended or moved is no command. */
   void keep(Entry entry) {
     notCommands.put(entry.index(), entry);

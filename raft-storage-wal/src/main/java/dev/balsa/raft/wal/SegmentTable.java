@@ -62,6 +62,7 @@ final class SegmentTable {
           config.fileSystem().syncDirectory(config.directory());
           byPosition.remove(header.firstPosition());
           usage.end(header);
+          spares.onLogBytes(usage.diskBytes());
           if (isKept) {
             // Not before its old name is gone for good: were it overwritten under that name, a
             // crash would leave a segment of the log with another one's content.

@@ -11,13 +11,24 @@ import java.util.TreeMap;
  *
  * <p>What a needed entry takes on the disk is its share of its segment: that of its bytes in the
  * bytes of all entries that were ever written there. So padding and heads count with the entries
- * beside them.
+ * beside them, up to {@link #MAX_PADDING_BYTES} in the whole log.
  *
  * <p>Used by the log worker's thread.
  */
 final class SegmentUsage {
   /** What an entry takes beside its data, in bytes: length, checksum, and its part of a record. */
   private static final int ENTRY_OVERHEAD_BYTES = 8;
+
+  /**
+   * How much padding counts as needed. A small entry written alone takes two sectors; beyond this,
+   * such entries are worth packing, or the log's size would not be bounded by that of its entries.
+   */
+  private static final long MAX_PADDING_BYTES = 16 << 20;
+
+  /**
+   * Entries of more than one in so many of a segment's bytes leave gaps however they are packed.
+   */
+  private static final int LARGE_ENTRY_SHARE = 16;
 
   /** One segment. */
   private static final class Use {
@@ -31,6 +42,11 @@ final class SegmentUsage {
      * What is counted in the sum of all shares; not true while the segment is among the changed.
      */
     private long share;
+
+    /** Likewise, what its needed entries would take if they were packed. */
+    private long packed;
+
+    private long writtenEntries;
 
     private boolean isChanged;
 
@@ -46,6 +62,11 @@ final class SegmentUsage {
     private long shareNow() {
       return writtenBytes == 0 ? 0 : segmentBytes * neededBytes / writtenBytes;
     }
+
+    private long packedNow() {
+      boolean isLarge = writtenBytes > writtenEntries * (segmentBytes / LARGE_ENTRY_SHARE);
+      return isLarge ? shareNow() : neededBytes;
+    }
   }
 
   private final TreeMap<Long, Use> byPosition = new TreeMap<>();
@@ -58,6 +79,7 @@ final class SegmentUsage {
 
   private long diskBytes;
   private long neededShare;
+  private long neededPacked;
 
   /** There is one more segment, or will be as soon as what is planned has been done. */
   void begin(SegmentHeader header) {
@@ -101,6 +123,7 @@ final class SegmentUsage {
     Use use = at(position);
     long bytes = dataBytes + (long) entries * ENTRY_OVERHEAD_BYTES;
     use.writtenBytes += bytes;
+    use.writtenEntries += entries;
     use.neededBytes += bytes;
     use.neededEntries += entries;
     change(use);
@@ -137,9 +160,11 @@ final class SegmentUsage {
       Use use = changed.get(i);
       neededShare += use.shareNow() - use.share;
       use.share = use.shareNow();
+      neededPacked += use.packedNow() - use.packed;
+      use.packed = use.packedNow();
       use.isChanged = false;
     }
     changed.clear();
-    return neededShare;
+    return Math.min(neededShare, neededPacked + MAX_PADDING_BYTES);
   }
 }

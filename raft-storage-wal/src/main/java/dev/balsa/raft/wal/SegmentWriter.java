@@ -50,6 +50,11 @@ final class SegmentWriter {
 
   private long plannedBytes;
 
+  /**
+   * What is planned now must not wait for space: it may go into a segment shorter than configured.
+   */
+  private boolean isUrgent;
+
   /** The batch that is being put together; null if there is none. */
   private BatchBuffer batch;
 
@@ -102,6 +107,28 @@ final class SegmentWriter {
 
   private long position() {
     return header.firstPosition() + offset;
+  }
+
+  /** The header of the last segment. */
+  SegmentHeader header() {
+    return header;
+  }
+
+  /** Where the next batch goes, in bytes from the start of the last segment. */
+  long offset() {
+    return offset;
+  }
+
+  /** What the last segment has left for batches, in bytes. */
+  long bytesLeft() {
+    long begun =
+        batch == null ? 0 : BatchBuffer.batchBytes(batch.bodyBytes(), header.sectorBytes());
+    return header.segmentBytes() - offset - header.sectorBytes() - begun;
+  }
+
+  /** Says whether the next records are those without which a full disk stays full. */
+  void urgent(boolean urgent) {
+    isUrgent = urgent;
   }
 
   /** How many bytes were planned to be written so far, but for heads. */
@@ -209,7 +236,7 @@ final class SegmentWriter {
     try {
       target.writeFully(bytes.duplicate(), at);
     } catch (IOException e) {
-      throw isForWantOfRoom(e) ? new NoRoomException(e) : e;
+      throw isForWantOfRoom(e, config) ? new NoRoomException(e) : e;
     }
   }
 
@@ -217,7 +244,7 @@ final class SegmentWriter {
    * Java tells the reason of a failed write only in the system's words, and those may be in any
    * language. So known words decide, and where there are none, whether there is room for a segment.
    */
-  private boolean isForWantOfRoom(IOException failure) {
+  static boolean isForWantOfRoom(IOException failure, WalConfig config) {
     String reason = String.valueOf(failure.getMessage());
     if (NO_ROOM.stream().anyMatch(reason::contains)) {
       return true;
@@ -276,7 +303,13 @@ final class SegmentWriter {
     Spares.Kept kept = spares.next();
     int headBytes = putHead(head, plan.inEpoch(epoch(kept)), syncedUpTo);
     long rest = BatchBuffer.batchBytes(recordBytes, plan.sectorBytes());
-    int segmentBytes = spares.bytesFor(2L * plan.sectorBytes() + headBytes + rest);
+    long leastBytes = 2L * plan.sectorBytes() + headBytes + rest;
+    int segmentBytes = spares.bytesFor(leastBytes);
+    if (isUrgent && spares.isExhausted()) {
+      long more = Math.min(spares.freeBytes() / 4, 2L * WriteSpace.compactionBytes(config));
+      segmentBytes =
+          (int) Math.min(segmentBytes, BatchBuffer.roundUp(leastBytes + more, plan.sectorBytes()));
+    }
     if (kept != null && segmentBytes == config.segmentBytes()) {
       spares.removeNext();
     } else if (kept != null) {
@@ -288,6 +321,7 @@ final class SegmentWriter {
     offset = header.sectorBytes() + (long) headBytes;
     batches = 0;
     usage.begin(header);
+    spares.onLogBytes(usage.diskBytes());
     planFile(kept, header, head);
   }
 

@@ -7,6 +7,7 @@ import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Objects;
 
 /** A snapshot file being written, by one thread at a time. */
 final class SnapshotFileSink extends SnapshotStore.Sink {
@@ -21,11 +22,25 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
   private int inChunk;
   private boolean closed;
 
+  /** What this has reported to the spares as written. */
+  private long progress;
+
+  private boolean hasBorrowed;
+
   /** A file that holds nothing yet. */
   static SnapshotFileSink begin(
       SnapshotFiles store, Path path, StorageFile file, SnapshotHeader header) throws IOException {
-    file.writeFully(header.encode(), 0);
-    return new SnapshotFileSink(store, path, file, header);
+    SnapshotFileSink sink = new SnapshotFileSink(store, path, file, header);
+    boolean written = false;
+    try {
+      sink.writeWithSpace(() -> file.writeFully(header.encode(), 0));
+      written = true;
+      return sink;
+    } finally {
+      if (!written) {
+        sink.end();
+      }
+    }
   }
 
   /**
@@ -84,6 +99,7 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
 
   @Override
   public void write(byte[] source, int offset, int length) throws IOException {
+    Objects.checkFromIndexSize(offset, length, source.length);
     requireOpen();
     if (isReceiving() && length > header.announcedSize() - position()) {
       throw new WalException(
@@ -113,12 +129,46 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
     digest.update(chunk, 0, inChunk);
     boolean written = false;
     try {
-      chunks.write(fullChunks, chunk, inChunk);
+      writeWithSpace(() -> chunks.write(fullChunks, chunk, inChunk));
+      progress += inChunk;
+      store.spares().addSnapshotProgress(inChunk);
       written = true;
     } finally {
       if (!written) {
         abandon();
       }
+    }
+  }
+
+  /** On a full disk, takes the space of files that matter less than a snapshot, and tries again. */
+  private void writeWithSpace(IoQueue.Io write) throws IOException {
+    while (true) {
+      try {
+        write.perform();
+        return;
+      } catch (IOException e) {
+        if (!SegmentWriter.isForWantOfRoom(e, store.config()) || !makeSpace()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private boolean makeSpace() throws IOException {
+    if (!isReceiving() && store.removeSuspendedTransfers(header.group())) {
+      return true;
+    }
+    boolean isLent = store.spares().lend(!hasBorrowed);
+    hasBorrowed |= isLent;
+    return isLent;
+  }
+
+  /** Nothing more is written. */
+  private void end() {
+    closed = true;
+    store.spares().addSnapshotProgress(-progress);
+    if (hasBorrowed) {
+      store.spares().endLoan();
     }
   }
 
@@ -147,9 +197,9 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
               + header.snapshot().id()
               + " did not arrive as it was announced; it is fetched anew");
     }
-    chunks.writeFooter(size, value);
+    writeWithSpace(() -> chunks.writeFooter(size, value));
     force();
-    closed = true;
+    end();
     file.close();
     store.finished(this);
   }
@@ -173,7 +223,7 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
   /** Closes and removes the file. */
   private void abandon() throws IOException {
     if (!closed) {
-      closed = true;
+      end();
       file.close();
       store.abandoned(this);
     }
@@ -189,7 +239,7 @@ final class SnapshotFileSink extends SnapshotStore.Sink {
       return;
     }
     force();
-    closed = true;
+    end();
     file.close();
     store.suspended(this);
   }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongUnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -57,7 +58,21 @@ final class SnapshotFiles implements SnapshotStore {
   /** Transfers that were broken off and whose file this process has synced. */
   private final Set<Path> synced = new TreeSet<>();
 
+  /** Finished snapshots that go when their last reader closes them. */
+  private final Set<Path> obsolete = new TreeSet<>();
+
+  /** Used by the log worker's thread. */
+  private final List<Path> leftovers = new ArrayList<>();
+
+  private final Spares spares;
+
+  /** A store without a log, which has no spare segments to take space from. */
   SnapshotFiles(WalConfig config) {
+    this(config, new Spares(config));
+  }
+
+  SnapshotFiles(WalConfig config, Spares spares) {
+    this.spares = spares;
     this.config = config;
     this.fileSystem = config.fileSystem();
     this.directory = config.directory().resolve(DataDirectory.SNAPSHOTS);
@@ -77,6 +92,49 @@ final class SnapshotFiles implements SnapshotStore {
       }
     }
     fileSystem.syncDirectory(directory);
+  }
+
+  /**
+   * Notes the finished snapshots that are older than the one their group's log begins with: the
+   * last process ended before it removed them.
+   */
+  synchronized void findLeftovers(LongUnaryOperator snapshotIndexOfGroup) throws IOException {
+    for (String name : fileSystem.list(directory)) {
+      Matcher parts = FINISHED_NAME.matcher(name);
+      if (!parts.matches()) {
+        continue;
+      }
+      long needed = snapshotIndexOfGroup.applyAsLong(number(parts.group(1)));
+      if (number(parts.group(2)) < needed) {
+        leftovers.add(directory.resolve(name));
+      }
+    }
+  }
+
+  /** Removes what {@link #findLeftovers} has found. A failure costs only disk space. */
+  void removeLeftovers() {
+    for (Path path : leftovers) {
+      try {
+        removeIfThere(path);
+      } catch (IOException e) {
+        LOG.warn("Cannot remove {}: {}", path, e.toString());
+      }
+    }
+    leftovers.clear();
+  }
+
+  private synchronized void removeIfThere(Path path) throws IOException {
+    if (!readers.containsKey(path) && fileSystem.exists(path)) {
+      remove(path);
+    }
+  }
+
+  WalConfig config() {
+    return config;
+  }
+
+  Spares spares() {
+    return spares;
   }
 
   private boolean isResumable(Path path) throws IOException {
@@ -147,6 +205,8 @@ final class SnapshotFiles implements SnapshotStore {
     } finally {
       if (sink == null) {
         file.close();
+        // Each retry may have another name, so these would pile up.
+        fileSystem.delete(path);
       }
     }
   }
@@ -219,6 +279,7 @@ final class SnapshotFiles implements SnapshotStore {
     fileSystem.rename(sink.path(), named);
     fileSystem.syncDirectory(directory);
     verified.remove(named);
+    obsolete.remove(named);
   }
 
   /** A transfer ended before its end: what has arrived is kept for the next try. */
@@ -319,8 +380,56 @@ final class SnapshotFiles implements SnapshotStore {
     }
   }
 
+  /**
+   * Deletes this group's transfers that broke off, for a snapshot that has found no space. False if
+   * there are none.
+   */
+  synchronized boolean removeSuspendedTransfers(long group) throws IOException {
+    boolean hasRemoved = false;
+    for (String name : fileSystem.list(directory)) {
+      Path path = directory.resolve(name);
+      if (name.startsWith(prefix(group))
+          && name.endsWith(BEING_RECEIVED)
+          && !sinks.containsKey(path)) {
+        remove(path);
+        hasRemoved = true;
+      }
+    }
+    return hasRemoved;
+  }
+
   synchronized void closed(SnapshotFileSource source) {
-    readers.computeIfPresent(source.path(), (path, count) -> count == 1 ? null : count - 1);
+    Path path = source.path();
+    readers.computeIfPresent(path, (any, count) -> count == 1 ? null : count - 1);
+    if (!readers.containsKey(path) && obsolete.remove(path)) {
+      try {
+        remove(path);
+      } catch (IOException e) {
+        // Not the reader's failure. The next snapshot or start removes it.
+        LOG.warn("Cannot remove {}: {}", path, e.toString());
+      }
+    }
+  }
+
+  private void remove(Path path) throws IOException {
+    fileSystem.delete(path);
+    verified.remove(path);
+    synced.remove(path);
+  }
+
+  @Override
+  public synchronized void removeAbove(long group, long index) throws IOException {
+    String prefix = prefix(group);
+    for (String name : fileSystem.list(directory)) {
+      if (!name.startsWith(prefix)) {
+        continue;
+      }
+      Matcher parts = FINISHED_NAME.matcher(name);
+      Path path = directory.resolve(name);
+      if (parts.matches() && number(parts.group(2)) > index && !readers.containsKey(path)) {
+        remove(path);
+      }
+    }
   }
 
   @Override
@@ -336,10 +445,10 @@ final class SnapshotFiles implements SnapshotStore {
       }
     }
     for (Path path : old) {
-      if (!readers.containsKey(path) && !sinks.containsKey(path)) {
-        fileSystem.delete(path);
-        verified.remove(path);
-        synced.remove(path);
+      if (readers.containsKey(path)) {
+        obsolete.add(path);
+      } else if (!sinks.containsKey(path)) {
+        remove(path);
       }
     }
     fileSystem.syncDirectory(directory);
@@ -347,6 +456,8 @@ final class SnapshotFiles implements SnapshotStore {
 
   /** Leaves what is being received for the next start. */
   synchronized void close() throws IOException {
+    // The directory is not this process's any more when a late reader closes.
+    obsolete.clear();
     for (SnapshotFileSink sink : List.copyOf(sinks.values())) {
       sink.close();
     }

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * records say is of no concern: each knows its log position, and none is used twice. While there
  * are too few, others are written ahead with zeros by the executor that was handed in. {@link
  * #take} waits for one that is in the making, and makes one itself if none is.
+ *
+ * <p>Only a snapshot lets the log shrink. So a log that could shrink makes no file in the space
+ * that the next snapshot needs, and a snapshot that runs out of space gets that of these files.
  */
 final class Spares {
   private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
@@ -34,6 +38,13 @@ final class Spares {
   private static final String SUFFIX = ".tmp";
 
   private static final int RESERVE = 1;
+
+  /** A log of so many segments shrinks by a compaction, which leaves at most two. */
+  private static final int SHRINKABLE_SEGMENTS = 3;
+
+  /** The part of a segment, one in so many, that stays free beside the snapshot's estimate. */
+  private static final int HEADROOM_SHARE = 16;
+
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
   private static final int SYNC_BYTES = 4 << 20;
 
@@ -58,6 +69,24 @@ final class Spares {
 
   private boolean isFull;
   private long made;
+
+  /** A write counts on the files that are kept. */
+  private boolean isPinned;
+
+  /** How many unfinished snapshots have been given space. No file is made meanwhile. */
+  private int borrowers;
+
+  /** The space that the next snapshot needs; 0 if none is taken automatically. */
+  private volatile long snapshotReserve;
+
+  /** How much of it unfinished snapshots have written already. */
+  private final AtomicLong snapshotProgress = new AtomicLong();
+
+  private volatile long logBytes;
+
+  // Used by the log worker's thread.
+  private boolean isLow;
+  private boolean isLowKnown;
 
   Spares(WalConfig config) {
     this.config = config;
@@ -139,6 +168,7 @@ final class Spares {
       Path ready = null;
       IOException problem = null;
       try {
+        requireSnapshotSpace(config.segmentBytes());
         Spare spare = make(config.segmentBytes());
         spare.file.close();
         ready = spare.path;
@@ -173,9 +203,9 @@ final class Spares {
   private synchronized void note(IOException problem) {
     if (problem != null && !hasFailed) {
       LOG.warn(
-          "{}: a segment cannot be made, and the log counts as full until one can",
+          "{}: a segment cannot be made, and the log counts as full until one can: {}",
           config.directory(),
-          problem);
+          problem.toString());
     }
     hasFailed = problem != null;
     isFull = hasFailed && isMissing();
@@ -211,21 +241,179 @@ final class Spares {
       problem = e;
       throw new NoRoomException(e);
     } finally {
-      note(problem);
+      // A shorter file says nothing about the space for a whole segment.
+      if (problem != null || bytes >= config.segmentBytes()) {
+        note(problem);
+      }
+    }
+  }
+
+  /**
+   * Makes files until {@code count} stand ready, and checks that {@code otherBytes} are free beside
+   * them. False if that cannot be done now.
+   */
+  boolean provide(int count, long otherBytes) {
+    boolean hasMade = false;
+    try {
+      while (awaitFewerThan(count)) {
+        hasMade = true;
+        requireSnapshotSpace(config.segmentBytes());
+        Spare spare = make(config.segmentBytes());
+        spare.file.close();
+        add(new Kept(spare.path, 0));
+        note(null);
+      }
+      if (otherBytes > 0) {
+        requireSnapshotSpace(otherBytes);
+        requireFree(otherBytes, 0);
+      }
+    } catch (IOException e) {
+      note(e);
+      return false;
+    }
+    if (hasMade) {
+      request();
+    }
+    return true;
+  }
+
+  private synchronized boolean awaitFewerThan(int count) {
+    if (kept.size() < count) {
+      wanted = false;
+      awaitMaking(count);
+    }
+    return kept.size() < count;
+  }
+
+  /** How many files stand ready. */
+  synchronized int count() {
+    return kept.size();
+  }
+
+  /** Whether no file stands ready, none is being made, and the disk has no space for one. */
+  boolean isExhausted() {
+    synchronized (this) {
+      if (making || !kept.isEmpty()) {
+        return false;
+      }
+    }
+    return freeBytes() < config.segmentBytes();
+  }
+
+  long freeBytes() {
+    return config.fileSystem().freeBytes(config.directory());
+  }
+
+  /** Deletes the files that are kept beyond the next segment and the reserve. */
+  void releaseSurplus() {
+    for (Kept file = pollSurplus(); file != null; file = pollSurplus()) {
+      deleteQuietly(file.path);
+    }
+  }
+
+  private synchronized Kept pollSurplus() {
+    return kept.size() > RESERVE + 1 ? kept.pollLast() : null;
+  }
+
+  // ---------------------------------------------------------------- space for snapshots
+
+  /** While pinned, no file is lent. */
+  synchronized void pin(boolean pinned) {
+    isPinned = pinned;
+  }
+
+  /**
+   * Deletes a file, for a snapshot that has found no space. False if there is none to give.
+   *
+   * @param isFirst whether this snapshot has not borrowed before; it then owes {@link #endLoan}
+   */
+  synchronized boolean lend(boolean isFirst) {
+    if (isPinned || closed || kept.isEmpty()) {
+      return false;
+    }
+    borrowers += isFirst ? 1 : 0;
+    deleteQuietly(kept.removeLast().path);
+    isFull = isMissing();
+    return true;
+  }
+
+  /** A snapshot that has borrowed is finished or abandoned. */
+  synchronized void endLoan() {
+    borrowers--;
+  }
+
+  /** Unfinished snapshots have grown by so many bytes, or shrunk. */
+  void addSnapshotProgress(long bytes) {
+    snapshotProgress.addAndGet(bytes);
+  }
+
+  void reserveForSnapshot(long bytes) {
+    snapshotReserve = bytes;
+  }
+
+  /** All segments together have so many bytes now. */
+  void onLogBytes(long bytes) {
+    logBytes = bytes;
+    isLowKnown = false;
+  }
+
+  private long snapshotSpace() {
+    return Math.max(0, snapshotReserve - snapshotProgress.get())
+        + config.segmentBytes() / HEADROOM_SHARE;
+  }
+
+  /**
+   * Whether the log could give up a segment, and two more would take the next snapshot's space.
+   * Measured once for each segment that comes or goes.
+   */
+  boolean isLow() {
+    if (!isLowKnown) {
+      isLowKnown = true;
+      long missing = (long) (RESERVE + 3 - count()) * config.segmentBytes();
+      isLow =
+          snapshotReserve > 0
+              && logBytes > config.segmentBytes()
+              && freeBytes() < snapshotSpace() + missing;
+    }
+    return isLow;
+  }
+
+  private void requireSnapshotSpace(long bytes) throws IOException {
+    synchronized (this) {
+      if (borrowers > 0) {
+        throw new IOException("No space left on device: a snapshot is using the last of it");
+      }
+    }
+    if (snapshotReserve > 0 && logBytes >= (long) SHRINKABLE_SEGMENTS * config.segmentBytes()) {
+      requireFree(bytes, snapshotSpace());
+    }
+  }
+
+  private void requireFree(long bytes, long reserved) throws IOException {
+    long free = freeBytes();
+    if (free < bytes + reserved) {
+      throw new IOException(
+          "No space left on device: "
+              + free
+              + " bytes are free, and a segment has "
+              + bytes
+              + (reserved == 0
+                  ? ""
+                  : "; " + reserved + " bytes are reserved for the next snapshot"));
     }
   }
 
   /** Whether there is one after all. Nobody adds a used one meanwhile but who asks here. */
   private synchronized boolean awaitMade() {
     wanted = false;
-    awaitMaking();
+    awaitMaking(1);
     return !kept.isEmpty();
   }
 
   /** Waits for one that another thread is making; with the caller's own executor there is none. */
-  private void awaitMaking() {
+  private void awaitMaking(int count) {
     boolean interrupted = false;
-    while (making && (closed || kept.isEmpty())) {
+    while (making && (closed || kept.size() < count)) {
       try {
         wait();
       } catch (InterruptedException e) {
@@ -243,11 +431,7 @@ final class Spares {
    */
   private void requireRoom(int bytes) throws IOException {
     if (hasFailed()) {
-      long free = config.fileSystem().freeBytes(config.directory());
-      if (free < bytes) {
-        throw new IOException(
-            "No space left on device: " + free + " bytes are free, and a segment has " + bytes);
-      }
+      requireFree(bytes, 0);
     }
   }
 
@@ -295,6 +479,6 @@ final class Spares {
     closed = true;
     wanted = false;
     // Whoever opens the log next removes spares, and must not meet one that is being made.
-    awaitMaking();
+    awaitMaking(1);
   }
 }

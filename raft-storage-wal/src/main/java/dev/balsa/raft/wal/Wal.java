@@ -66,10 +66,10 @@ public final class Wal implements LogEngine {
     this.writer = new SegmentWriter(config, segments, usage, spares, groups, io);
     this.records = new GroupRecords(config, writer);
     this.reader = new EntryReader(segments);
-    EntryMover mover = new EntryMover(config, groups, segments, usage, reader, writer);
+    EntryMover mover = new EntryMover(config, groups, segments, usage, reader, writer, spares);
     this.progress =
         new WriteProgress(config, groups, records, writer, mover, segments, usage, spares, io);
-    this.snapshots = new SnapshotFiles(config);
+    this.snapshots = new SnapshotFiles(config, spares);
   }
 
   /**
@@ -194,7 +194,14 @@ public final class Wal implements LogEngine {
     Wal wal = new Wal(config, DataDirectory.lock(config));
     boolean opened = false;
     try {
-      wal.recoverAll(expected);
+      if (!wal.recoverAll(expected, true)) {
+        // The lock passes to the new instance.
+        wal.closeFiles();
+        long trimmed = wal.trimmedBytes;
+        wal = new Wal(config, wal.lock);
+        wal.trimmedBytes = trimmed;
+        wal.recoverAll(expected, false);
+      }
       opened = true;
       return wal;
     } finally {
@@ -204,7 +211,8 @@ public final class Wal implements LogEngine {
     }
   }
 
-  private void recoverAll(LogIdentity expected) throws IOException {
+  /** Returns false if it has shortened the last segment instead, and has to be done again. */
+  private boolean recoverAll(LogIdentity expected, boolean mayShrink) throws IOException {
     Recovery recovery = new Recovery(config, segments, usage, groups);
     List<Segment> found = SegmentChain.read(config);
     SegmentHeader newest = found.get(found.size() - 1).header();
@@ -212,8 +220,16 @@ public final class Wal implements LogEngine {
     DataDirectory.warnIfShared(config);
     DataDirectory.removeLeftovers(config);
     recovery.recover(found, writer);
-    trimmedBytes = recovery.trimmedBytes();
+    trimmedBytes += recovery.trimmedBytes();
     snapshots.open(newest);
+    snapshots.findLeftovers(this::snapshotIndex);
+    if (mayShrink
+        && TailShrinker.maybeShrink(
+            config, spares, usage.diskBytes(), writer.header(), writer.offset())) {
+      return false;
+    }
+    spares.onLogBytes(usage.diskBytes());
+    writer.urgent(true);
     long bootEpoch = groups.bootEpoch() + 1;
     groups.bootEpoch(bootEpoch);
     writer.batchFor(0).add(RecordType.BOOT, 0, bootEpoch, 0, Payloads.NONE);
@@ -221,7 +237,15 @@ public final class Wal implements LogEngine {
     MemberId member = new MemberId(newest.memberId(), newest.incarnation());
     long mark = config.bootMarks().getAsLong();
     identity = new LogIdentity(newest.clusterId(), member, bootEpoch, mark);
+    writer.urgent(false);
     spares.request();
+    return true;
+  }
+
+  /** The index of the snapshot that a group's log begins with; 0 for an unknown group. */
+  private long snapshotIndex(long group) {
+    GroupLog found = groups.get(group);
+    return found == null ? 0 : found.state().snapshot().index();
   }
 
   @Override
@@ -268,6 +292,53 @@ public final class Wal implements LogEngine {
   }
 
   @Override
+  public boolean isStorageLow() {
+    return spares.isLow();
+  }
+
+  @Override
+  public void reserveSnapshotSpace(long bytes) {
+    spares.reserveForSnapshot(bytes);
+  }
+
+  @Override
+  public boolean allocate(List<GroupWrite> writes) throws IOException {
+    guard.requireWritable();
+    requireIdle();
+    WriteSpace space =
+        new WriteSpace(config, writer.bytesLeft(), writer.header().headBytes(), writes);
+    if (space.segments() == 0 && space.oversizeBytes() == 0) {
+      return true;
+    }
+    spares.pin(true);
+    boolean isProvided = spares.provide(space.segments(), space.oversizeBytes());
+    spares.pin(isProvided);
+    return isProvided;
+  }
+
+  @Override
+  public Submission reclaim(boolean releaseUnused) throws IOException {
+    guard.requireWritable();
+    requireIdle();
+    snapshots.removeLeftovers();
+    spares.pin(true);
+    underWay = progress.beginReclaim();
+    spares.pin(underWay);
+    if (!underWay && releaseUnused) {
+      spares.releaseSurplus();
+    }
+    return underWay ? submission : null;
+  }
+
+  @Override
+  public int entryBytes(long group, long index) {
+    synchronized (groups) {
+      GroupLog found = groups.get(group);
+      return found == null ? -1 : found.entryBytes(index);
+    }
+  }
+
+  @Override
   public int maxEntryBytes() {
     return config.maxEntryBytes();
   }
@@ -285,6 +356,7 @@ public final class Wal implements LogEngine {
     if (groups.get(group) != null) {
       throw new WalException("group " + group + " exists already in " + config.directory());
     }
+    spares.pin(true);
     guard.write(
         () -> {
           byte[] payload = Payloads.ofSnapshot(snapshot);
@@ -295,6 +367,7 @@ public final class Wal implements LogEngine {
           groups.begin(group, snapshot);
           flush();
         });
+    spares.pin(false);
   }
 
   @Override
@@ -324,6 +397,7 @@ public final class Wal implements LogEngine {
     guard.requireWritable();
     requireIdle();
     underWay = true;
+    spares.pin(true);
     progress.begin(writes);
     return submission;
   }
@@ -334,6 +408,9 @@ public final class Wal implements LogEngine {
     public boolean advance() throws IOException {
       guard.requireWritable();
       guard.write(() -> underWay = !progress.advance());
+      if (!underWay) {
+        spares.pin(false);
+      }
       return !underWay;
     }
 
@@ -384,6 +461,8 @@ public final class Wal implements LogEngine {
     }
     try {
       if (!guard.hasFailed() && !underWay) {
+        spares.pin(true);
+        writer.urgent(true);
         guard.write(this::writeWaitingHardStates);
       }
     } finally {
@@ -400,13 +479,17 @@ public final class Wal implements LogEngine {
     flush();
   }
 
-  private void release() throws IOException {
+  private void closeFiles() throws IOException {
     guard.close();
     spares.close();
+    writer.close();
+    segments.close();
+    snapshots.close();
+  }
+
+  private void release() throws IOException {
     try {
-      writer.close();
-      segments.close();
-      snapshots.close();
+      closeFiles();
     } finally {
       DataDirectory.unlock(lock);
     }

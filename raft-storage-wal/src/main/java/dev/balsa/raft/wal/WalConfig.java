@@ -85,26 +85,14 @@ public final class WalConfig {
     spareSegments = draft.spareSegments;
     diskFactor = draft.diskFactor;
     diskSegments = draft.diskSegments;
-    require(isSector(sectorBytes), "sectorBytes is a power of two from 512 to 65536", sectorBytes);
-    require(segmentBytes >= 8192, "segmentBytes is at least 8192", segmentBytes);
-    require(
-        maxEntryBytes >= 1024 && maxEntryBytes <= 512 << 20,
-        "maxEntryBytes is from 1 KiB to 512 MiB",
-        maxEntryBytes);
-    require(
-        batchBytes >= 1024 && batchBytes <= 512 << 20,
-        "batchBytes is from 1 KiB to 512 MiB",
-        batchBytes);
-    require(
-        snapshotChunkBytes >= 512 && snapshotChunkBytes <= 16 << 20,
-        "snapshotChunkBytes is from 512 B to 16 MiB",
-        snapshotChunkBytes);
-    require(
-        spareSegments >= 1 && spareSegments <= 1024,
-        "spareSegments is from 1 to 1024",
-        spareSegments);
-    require(diskFactor >= 2, "diskFactor is at least 2", diskFactor);
-    require(diskSegments >= 4, "diskSegments is at least 4", diskSegments);
+    require(isSector(sectorBytes), "sectorBytes", "a power of two from 512 to 65536", sectorBytes);
+    require(segmentBytes >= 8192, "segmentBytes", "at least 8192", segmentBytes);
+    requireRange("maxEntryBytes", maxEntryBytes, 1024, 512 << 20);
+    requireRange("batchBytes", batchBytes, 1024, 512 << 20);
+    requireRange("snapshotChunkBytes", snapshotChunkBytes, 512, 16 << 20);
+    requireRange("spareSegments", spareSegments, 1, 1024);
+    require(diskFactor >= 2, "diskFactor", "at least 2", diskFactor);
+    require(diskSegments >= 4, "diskSegments", "at least 4", diskSegments);
   }
 
   private WalConfig with(Consumer<Draft> change) {
@@ -127,26 +115,27 @@ public final class WalConfig {
     return bytes >= 512 && bytes <= 65_536 && Integer.bitCount(bytes) == 1;
   }
 
-  private static void require(boolean holds, String rule, int given) {
-    if (!holds) {
-      throw new IllegalArgumentException(rule + ", not " + given);
-    }
+  private static void requireRange(String option, int value, int least, int most) {
+    require(value >= least && value <= most, option, "from " + least + " to " + most, value);
   }
 
-  private static void require(boolean holds, String problem) {
+  private static void require(boolean holds, String option, String rule, int value) {
     if (!holds) {
-      throw new IllegalArgumentException(problem);
+      throw new IllegalArgumentException(
+          option + " must be " + rule + " (" + option + "=" + value + ")");
     }
   }
 
   /** Sees that the sizes fit together, which only shows once all have been chosen. */
   void requireConsistent() {
-    require(
-        segmentBytes >= 16 * sectorBytes && segmentBytes % sectorBytes == 0,
-        "segmentBytes is a multiple of sectorBytes ("
-            + sectorBytes
-            + ") and at least 16 of them, not "
-            + segmentBytes);
+    if (segmentBytes < 16 * sectorBytes || segmentBytes % sectorBytes != 0) {
+      throw new IllegalArgumentException(
+          "segmentBytes must be a multiple of sectorBytes and at least 16 * sectorBytes (segmentBytes="
+              + segmentBytes
+              + ", sectorBytes="
+              + sectorBytes
+              + ")");
+    }
   }
 
   /** A log in this directory of the real file system; spare segments are made by a thread. */

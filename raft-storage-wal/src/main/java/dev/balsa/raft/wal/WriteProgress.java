@@ -35,6 +35,10 @@ final class WriteProgress {
   private boolean syncs;
   private boolean flushed = true;
   private long bytesBefore;
+
+  /** The write consists of copies alone. */
+  private boolean isReclaim;
+
   private NoRoomException noRoom;
 
   WriteProgress(
@@ -65,11 +69,29 @@ final class WriteProgress {
     flushed = false;
     noRoom = null;
     bytesBefore = writer.plannedBytes();
+    isReclaim = false;
+    boolean compactsOnly = true;
     for (int i = 0; i < writes.size(); i++) {
       Persist persist = writes.get(i).persist();
       boolean shrinks = persist.reset() != null || persist.compaction() != null;
       syncs |= shrinks || persist.mustSync() || !persist.entries().isEmpty();
+      compactsOnly &= persist.compaction() != null && persist.entries().isEmpty();
+      if (shrinks) {
+        mover.onCompaction();
+      }
     }
+    writer.urgent(compactsOnly);
+  }
+
+  /** Begins a write that only copies entries out of the oldest segment; false if none is needed. */
+  boolean beginReclaim() {
+    if (!mover.mayReclaim()) {
+      return false;
+    }
+    begin(List.of());
+    isReclaim = true;
+    syncs = true;
+    return true;
   }
 
   /** Does the next I/O; true if nothing is left to be done. */
@@ -116,7 +138,7 @@ final class WriteProgress {
       writes = List.of();
       planned = 0;
       if (syncs) {
-        mover.plan(writer.plannedBytes() - bytesBefore);
+        mover.plan(isReclaim ? config.segmentBytes() / 2 : writer.plannedBytes() - bytesBefore);
         writer.flush();
       }
     }

@@ -124,7 +124,7 @@ class DirectoryTest {
     WalConfig wrong = config.withSectorBytes(4096);
     assertThatThrownBy(() -> Wal.format(wrong, 0xC1, 1, new Random(1)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("segmentBytes is a multiple of sectorBytes");
+        .hasMessageContaining("segmentBytes must be a multiple of sectorBytes");
     fill(1);
     assertThatThrownBy(() -> Wal.open(wrong)).isInstanceOf(IllegalArgumentException.class);
     Wal.open(config).close();

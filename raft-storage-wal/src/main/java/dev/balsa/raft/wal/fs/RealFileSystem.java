@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -230,7 +231,9 @@ final class RealFileSystem implements FileSystem {
   public long freeBytes(Path directory) {
     try {
       // Without what is set aside for root: others cannot write there, and root should not.
-      return Files.getFileStore(directory).getUsableSpace();
+      FileStore store = Files.getFileStore(directory);
+      // Some FUSE and network file systems report no sizes at all.
+      return store.getTotalSpace() == 0 ? Long.MAX_VALUE : store.getUsableSpace();
     } catch (IOException e) {
       // Where not all mounts can be seen, as in some containers.
       return Long.MAX_VALUE;

@@ -32,6 +32,7 @@ public final class Settings {
   private static NodeOptions.Builder builder(Chance chance) {
     Chance own = chance.fork("settings");
     int electionTicks = (int) own.logUniform(MIN_ELECTION_TICKS, MAX_ELECTION_TICKS);
+    Chance bytes = chance.fork("log size settings");
     return NodeOptions.builder()
         .tick(Duration.ofNanos(TICK_NANOS))
         .electionTicks(electionTicks)
@@ -42,6 +43,8 @@ public final class Settings {
         .inboxBytes(1 << 20)
         .snapshotEvery(own.oneIn(8) ? 0 : own.logUniform(5, 500))
         .trailingEntries(own.oneIn(3) ? 0 : own.logUniform(1, 200))
+        .snapshotEveryBytes(bytes.oneIn(2) ? Long.MAX_VALUE : bytes.logUniform(1 << 9, 1 << 17))
+        .trailingBytes(bytes.oneIn(2) ? Long.MAX_VALUE : bytes.logUniform(1 << 5, 1 << 14))
         .logOnLoop(own.oneIn(8))
         .applyOnLoop(own.oneIn(4))
         .seed(own.nextLong())

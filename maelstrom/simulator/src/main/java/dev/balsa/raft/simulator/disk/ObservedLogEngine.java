@@ -94,7 +94,16 @@ public final class ObservedLogEngine implements LogEngine {
   @Override
   public Submission submit(List<GroupWrite> writes) throws IOException {
     noteBegin(writes);
-    Submission submission = delegate.submit(writes);
+    return observe(delegate.submit(writes), writes);
+  }
+
+  @Override
+  public Submission reclaim(boolean releaseUnused) throws IOException {
+    Submission submission = delegate.reclaim(releaseUnused);
+    return submission == null ? null : observe(submission, List.of());
+  }
+
+  private Submission observe(Submission submission, List<GroupWrite> writes) {
     isWriting = true;
     return new Submission() {
       @Override
@@ -146,6 +155,26 @@ public final class ObservedLogEngine implements LogEngine {
   @Override
   public void retryStorage() {
     delegate.retryStorage();
+  }
+
+  @Override
+  public boolean isStorageLow() {
+    return delegate.isStorageLow();
+  }
+
+  @Override
+  public void reserveSnapshotSpace(long bytes) {
+    delegate.reserveSnapshotSpace(bytes);
+  }
+
+  @Override
+  public boolean allocate(List<GroupWrite> writes) throws IOException {
+    return delegate.allocate(writes);
+  }
+
+  @Override
+  public int entryBytes(long group, long index) throws IOException {
+    return delegate.entryBytes(group, index);
   }
 
   @Override

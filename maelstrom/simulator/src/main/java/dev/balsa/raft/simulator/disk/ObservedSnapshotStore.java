@@ -32,4 +32,9 @@ record ObservedSnapshotStore(SnapshotStore delegate, Observed member, Checker ch
     checker.onRemovingSnapshots(member, id);
     delegate.retainFrom(group, id);
   }
+
+  @Override
+  public void removeAbove(long group, long index) throws IOException {
+    delegate.removeAbove(group, index);
+  }
 }
