@@ -57,6 +57,10 @@ tests:
         values: 100x30
       - series: etcd_server_quota_backend_bytes{job="balsa-kv", instance="b"}
         values: 100x30
+      - series: balsa_snapshot_consecutive_failures{job="balsa-kv", instance="a"}
+        values: 7x30
+      - series: balsa_snapshot_consecutive_failures{job="balsa-kv", instance="b"}
+        values: 0x23 1 1 0x5
       - series: balsa_certificate_expiry_timestamp_seconds{job="balsa-kv", instance="a", for="peers"}
         values: 865500x30
       - series: balsa_certificate_expiry_timestamp_seconds{job="balsa-kv", instance="a", for="clients"}
@@ -83,6 +87,13 @@ tests:
             exp_annotations:
               summary: a needs 0.994949494949495 s to write to its log
               description: Each write waits for a majority's disks. Give the log a disk of its own.
+      - eval_time: 25m
+        alertname: SnapshotsFail
+        exp_alerts:
+          - exp_labels: {job: balsa-kv, instance: a, severity: critical}
+            exp_annotations:
+              summary: the last 7 snapshots of a have failed
+              description: Its log grows until writes are refused. The member logs the cause; check the free disk space.
       - eval_time: 25m
         alertname: StoreNearlyFull
         exp_alerts:

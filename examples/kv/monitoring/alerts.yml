@@ -49,6 +49,15 @@ groups:
           summary: "{{ $labels.instance }} needs {{ $value }} s to write to its log"
           description: "Each write waits for a majority's disks. Give the log a disk of its own."
 
+      - alert: SnapshotsFail
+        expr: balsa_snapshot_consecutive_failures{job="balsa-kv"} > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the last {{ $value }} snapshots of {{ $labels.instance }} have failed"
+          description: "Its log grows until writes are refused. The member logs the cause; check the free disk space."
+
       - alert: ManyFailedProposals
         expr: increase(etcd_server_proposals_failed_total{job="balsa-kv"}[15m]) > 5
         for: 5m

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.tls.TlsConfig;
+import dev.balsa.raft.node.NodeOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +30,7 @@ import java.util.List;
  * @param corruptionCheck how often members compare their states, at most
  * @param tokenLife how long the token is good that a user gets for a password; zero for as long as
  *     that is his password
+ * @param snapshotBytes after how many bytes of entries a snapshot is taken
  */
 public record MemberConfig(
     InitialCluster cluster,
@@ -48,7 +50,55 @@ public record MemberConfig(
     Duration watchProgress,
     AutoCompaction autoCompaction,
     Duration corruptionCheck,
-    Duration tokenLife) {
+    Duration tokenLife,
+    long snapshotBytes) {
+  /** A configuration with the library's default for {@code snapshotBytes}. */
+  public MemberConfig(
+      InitialCluster cluster,
+      Path dataDirectory,
+      List<String> listenClientUrls,
+      List<String> advertiseClientUrls,
+      String listenPeerUrl,
+      List<String> listenMetricsUrls,
+      TlsConfig tls,
+      boolean isJoining,
+      boolean isClusterStated,
+      Duration heartbeat,
+      Duration election,
+      long snapshotCount,
+      int segmentBytes,
+      long quotaBytes,
+      Duration watchProgress,
+      AutoCompaction autoCompaction,
+      Duration corruptionCheck,
+      Duration tokenLife) {
+    this(
+        cluster,
+        dataDirectory,
+        listenClientUrls,
+        advertiseClientUrls,
+        listenPeerUrl,
+        listenMetricsUrls,
+        tls,
+        isJoining,
+        isClusterStated,
+        heartbeat,
+        election,
+        snapshotCount,
+        segmentBytes,
+        quotaBytes,
+        watchProgress,
+        autoCompaction,
+        corruptionCheck,
+        tokenLife,
+        NodeOptions.DEFAULTS.snapshotEveryBytes());
+  }
+
+  /** How many bytes of entries stay in the log below a snapshot. */
+  long trailingBytes() {
+    return snapshotBytes / 4;
+  }
+
   /** Its name. */
   String name() {
     return cluster.self();

@@ -152,6 +152,22 @@ final class MemberMetrics {
         "etcd_disk_backend_commit_duration_seconds",
         "How long the store took to take in a batch of committed writes.",
         host.applyNanos);
+    counter(all, "balsa_snapshots_taken", "Snapshots written here.", host.snapshotsTaken.value());
+    counter(
+        all,
+        "balsa_snapshot_failures",
+        "Attempts to write a snapshot that failed.",
+        host.snapshotFailures.value());
+    gauge(
+        all,
+        "balsa_snapshot_consecutive_failures",
+        "Snapshots that failed since the last success; the log is not compacted meanwhile.",
+        status.snapshotFailures());
+    gauge(
+        all,
+        "balsa_storage_full",
+        "Whether this member refuses writes for lack of disk space.",
+        status.storageFull());
   }
 
   private void collectStore(MetricSnapshots.Builder all) {
