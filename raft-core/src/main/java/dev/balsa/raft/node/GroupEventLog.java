@@ -104,7 +104,9 @@ final class GroupEventLog {
     if (before.role() == RoleType.LEADER) {
       info("steps down as leader of term " + before.hardState().term() + ": " + whyDeposed(before));
     }
-    if (electionCause == null) {
+    if (before.role() == RoleType.CANDIDATE && now.role() == RoleType.PRE_CANDIDATE) {
+      electionCause = "the election for term " + term + " had no winner";
+    } else if (electionCause == null) {
       electionCause = whyElection(before);
     }
     if (now.role() == RoleType.LEADER) {

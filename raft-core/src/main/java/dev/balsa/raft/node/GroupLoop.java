@@ -430,7 +430,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
 
   /** The group's own code has thrown. */
   void broke(Throwable cause) {
-    health.fail("its core or its host broke", cause);
+    health.fail("a NodeListener, the core or the host threw", cause);
   }
 
   private void onFailed() {

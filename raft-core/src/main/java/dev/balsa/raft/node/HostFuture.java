@@ -2,11 +2,14 @@
 package dev.balsa.raft.node;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A future that throws instead of deadlocking when it is awaited on a thread that is needed to
  * complete it. Futures derived from it ({@code thenApply} and the like) do the same for as long as
- * the original is unfinished.
+ * they wait for such a future.
  *
  * <p><b>Threads.</b> Any.
  */
@@ -26,24 +29,50 @@ final class HostFuture<T extends @Nullable Object> extends CompletableFuture<T> 
   /** An exception in a callback is easily lost, so the first one in the JVM is logged too. */
   private static final AtomicBoolean LOGGED = new AtomicBoolean();
 
-  private final BooleanSupplier isCallerNeeded;
+  /** Null for a derived future. */
+  private final @Nullable BooleanSupplier isCallerNeeded;
 
-  /** The future that the host completes, if this one is derived from it. */
-  private final @Nullable HostFuture<?> origin;
+  /**
+   * For a derived future, the one of a host that it waits for; empty if it waits for something
+   * else. Shared along a chain, so that a long chain does not keep its finished stages.
+   */
+  private @Nullable AtomicReference<@Nullable HostFuture<?>> source;
 
   /** Takes a test of whether the calling thread is needed to complete this future. */
   HostFuture(BooleanSupplier isCallerNeeded) {
-    this(isCallerNeeded, null);
+    this.isCallerNeeded = isCallerNeeded;
   }
 
-  private HostFuture(BooleanSupplier isCallerNeeded, @Nullable HostFuture<?> origin) {
-    this.isCallerNeeded = isCallerNeeded;
-    this.origin = origin;
+  private HostFuture(AtomicReference<@Nullable HostFuture<?>> source) {
+    this.isCallerNeeded = null;
+    this.source = source;
   }
 
   @Override
   public <U extends @Nullable Object> CompletableFuture<U> newIncompleteFuture() {
-    return new HostFuture<>(isCallerNeeded, origin == null ? this : origin);
+    AtomicReference<@Nullable HostFuture<?>> shared = source;
+    return new HostFuture<>(shared == null ? sourceOf(this) : shared);
+  }
+
+  private static AtomicReference<@Nullable HostFuture<?>> sourceOf(HostFuture<?> future) {
+    return new AtomicReference<>(future);
+  }
+
+  @Override
+  public <U extends @Nullable Object> CompletableFuture<U> thenCompose(
+      Function<? super T, ? extends CompletionStage<U>> function) {
+    AtomicReference<@Nullable HostFuture<?>> next = sourceOf(this);
+    CompletableFuture<U> composed =
+        super.thenCompose(
+            result -> {
+              CompletionStage<U> stage = function.apply(result);
+              next.set(stage instanceof HostFuture<?> future ? future : null);
+              return stage;
+            });
+    if (composed instanceof HostFuture<?> derived) {
+      derived.source = next;
+    }
+    return composed;
   }
 
   @Override
@@ -67,9 +96,20 @@ final class HostFuture<T extends @Nullable Object> extends CompletableFuture<T> 
     return super.join();
   }
 
+  private boolean wouldDeadlock() {
+    HostFuture<?> awaited = this;
+    // Once a source is done, what is left may run on an executor of the user's.
+    while (awaited != null && !awaited.isDone()) {
+      if (awaited.isCallerNeeded != null) {
+        return awaited.isCallerNeeded.getAsBoolean();
+      }
+      awaited = awaited.source == null ? null : awaited.source.get();
+    }
+    return false;
+  }
+
   private void requireNoDeadlock() {
-    // Once the origin is done, what is left may run on an executor of the user's.
-    if (isDone() || (origin != null && origin.isDone()) || !isCallerNeeded.getAsBoolean()) {
+    if (!wouldDeadlock()) {
       return;
     }
     IllegalStateException deadlock =

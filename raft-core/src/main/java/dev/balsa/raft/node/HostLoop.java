@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
@@ -109,9 +110,13 @@ final class HostLoop implements Agent {
   }
 
   /** Ends all requests without the help of this loop or the apply worker. */
-  void abortRequests() {
-    refuseRequests();
-    openFutures.abort();
+  void abortRequests(Executor callbacks) {
+    Refusal stopped = new Refusal(Refusal.Reason.STOPPED, 0);
+    for (Task task = requests.takeAll(); task != null; task = task.next) {
+      Request<?, ?> request = (Request<?, ?>) task;
+      callbacks.execute(() -> request.refuse(stopped));
+    }
+    openFutures.abort(callbacks);
   }
 
   // ---------------------------------------------------------------- called by tasks of the loop

@@ -3,6 +3,7 @@ package dev.balsa.raft.node;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +46,7 @@ final class HostShutdown {
   }
 
   /** Stops without waiting for the loops or the apply worker. */
-  void abort(Throwable cause) {
+  void abort(Throwable cause, Executor callbacks) {
     if (terminated.isDone()) {
       return;
     }
@@ -67,8 +68,8 @@ final class HostShutdown {
       Thread.currentThread().interrupt();
     }
     parts.terminated = true;
-    parts.loops.forEach(HostLoop::abortRequests);
-    tell();
+    callbacks.execute(this::tell);
+    parts.loops.forEach(loop -> loop.abortRequests(callbacks));
   }
 
   /** Begins to stop. */

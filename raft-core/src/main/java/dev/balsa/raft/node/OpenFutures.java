@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -46,8 +47,8 @@ final class OpenFutures {
     }
   }
 
-  /** Fails all that are unfinished. */
-  void abort() {
+  /** Fails all that are unfinished, each in a task of its own: a callback may block. */
+  void abort(Executor callbacks) {
     List<CompletableFuture<?>> openReads;
     List<CompletableFuture<?>> openWrites;
     synchronized (this) {
@@ -56,7 +57,7 @@ final class OpenFutures {
     }
     RaftException refused = new RefusedException(new Refusal(Refusal.Reason.STOPPED, 0));
     RaftException unknown = new OutcomeUnknownException("the node was stopped while it was stuck");
-    openReads.forEach(future -> future.completeExceptionally(refused));
-    openWrites.forEach(future -> future.completeExceptionally(unknown));
+    openReads.forEach(future -> callbacks.execute(() -> future.completeExceptionally(refused)));
+    openWrites.forEach(future -> callbacks.execute(() -> future.completeExceptionally(unknown)));
   }
 }

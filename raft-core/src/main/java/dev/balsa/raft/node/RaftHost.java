@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
@@ -188,14 +189,15 @@ public final class RaftHost {
   /**
    * Stops a host whose {@link #shutdown} does not finish because an agent is stuck or no longer
    * run: closes the transport, closes the log engine if its worker responds within 2 seconds, and
-   * fails all open futures and {@link #terminated}, on the calling thread. Nothing is applied or
-   * acknowledged afterwards, but for a batch that the state machine already has. Not for a thread
-   * that runs an agent; {@link dev.balsa.raft.node.threads.HostThreads} calls it when needed.
+   * fails all open futures and {@link #terminated}. Nothing is applied or acknowledged afterwards,
+   * but for a batch that the state machine already has. Not for a thread that runs an agent; {@link
+   * dev.balsa.raft.node.threads.HostThreads} calls it when needed.
    *
    * @param cause what {@link #terminated} fails with
+   * @param callbacks completes the futures, one task each, and so runs their callbacks
    */
-  public void abort(Throwable cause) {
-    parts.shutdown.abort(cause);
+  public void abort(Throwable cause, Executor callbacks) {
+    parts.shutdown.abort(cause, callbacks);
   }
 
   /** The settings that the host was built with. */

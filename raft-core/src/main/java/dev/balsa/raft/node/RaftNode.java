@@ -31,6 +31,10 @@ import java.util.function.Supplier;
 public final class RaftNode<R> implements AutoCloseable {
   private final HostParts parts;
   private final GroupLoop<R> loop;
+
+  /** Whether the caller is needed for a request that involves no peer, and for any other. */
+  private final BooleanSupplier localThreads;
+
   private final BooleanSupplier neededThreads;
 
   /** Null for a node of a {@link RaftHost}, whose owner runs the agents. */
@@ -47,7 +51,12 @@ public final class RaftNode<R> implements AutoCloseable {
       HostParts parts, GroupLoop<R> loop, HostThreads threads, CompletableFuture<Void> toldEnd) {
     this.parts = parts;
     this.loop = loop;
-    this.neededThreads = parts.threads.neededForRequests(loop.host());
+    BooleanSupplier runsAgent = parts.threads.neededForRequests(loop.host());
+    this.localThreads = runsAgent;
+    this.neededThreads =
+        () ->
+            runsAgent.getAsBoolean()
+                || parts.transport.isOnlyThread() && loop.membership().voters().size() > 1;
     this.threads = threads;
     this.toldEnd = toldEnd;
   }
@@ -149,7 +158,7 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   private <T> CompletableFuture<T> readAt(boolean isLocal, LongFunction<T> query) {
-    HostFuture<T> future = newFuture();
+    HostFuture<T> future = isLocal ? new HostFuture<>(localThreads) : newFuture();
     RequestGate gate = isLocal ? parts.localReads : loop.requestGate();
     if (!gate.maybeEnter(0)) {
       return refuseAsOverloaded(future, gate);
@@ -357,8 +366,8 @@ public final class RaftNode<R> implements AutoCloseable {
    * unless called from a future's callback. A node that was got from {@link RaftHost#group} begins
    * to stop its whole host, and does not wait.
    *
-   * <p>Waits for an election timeout plus 10 seconds; see {@link #close(Duration)} for what happens
-   * then.
+   * <p>Gives up as {@link #close(Duration)} does when nothing has been applied for an election
+   * timeout plus 10 seconds, and after an election timeout plus one minute in any case.
    */
   @Override
   public void close() {
@@ -372,8 +381,9 @@ public final class RaftNode<R> implements AutoCloseable {
   /**
    * As {@link #close()}, with a time limit of the caller's. If the state machine, a callback or the
    * disk still holds a thread by then, the node logs that thread's stack, fails all open futures
-   * and {@link #terminated}, and closes the transport and the log anyway, which takes up to 4
-   * seconds more. The thread is not interrupted, and is given no further commands.
+   * and {@link #terminated}, and closes the transport and the log anyway, which takes up to 10
+   * seconds more. The log or the port stays open if that thread is the one that runs it. The thread
+   * is not interrupted, and is given no further commands.
    *
    * @param timeout how long to wait for an orderly stop
    * @return whether the node has stopped and no longer uses the state machine; false also if this

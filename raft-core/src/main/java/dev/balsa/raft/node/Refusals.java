@@ -40,7 +40,8 @@ final class Refusals {
   static Refusal timedOut(NodeOptions options, long leader) {
     String cause =
         leader == 0
-            ? "no leader is known; check that a majority of the voters is up and connected"
+            ? "no leader is known; check that a majority of the voters is up and connected, and that"
+                + " this member was not removed while it was down"
             : "check the connection to the leader and whether this member is catching up";
     return new Refusal(Reason.TIMED_OUT, leader, timeLimit(options) + "; " + cause);
   }

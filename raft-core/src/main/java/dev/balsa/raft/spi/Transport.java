@@ -101,6 +101,15 @@ public interface Transport extends AutoCloseable {
     return Long.MAX_VALUE;
   }
 
+  /**
+   * Whether the calling thread is the only one that carries this transport's messages. A node then
+   * throws instead of letting it block on a request that needs peers. The default is false. For any
+   * thread.
+   */
+  default boolean isOnlyThread() {
+    return false;
+  }
+
   /** Puts everything queued since the last call on the wire, with one flush for each peer. */
   void flush();
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.SoftState;
@@ -115,12 +117,15 @@ class BlockingTest {
   @ValueSource(booleans = {false, true})
   void everyWayOfWaitingOnTheApplyWorkerThrows(boolean applyOnLoop) throws Exception {
     start(builder -> builder.options(options -> options.applyOnLoop(applyOnLoop)));
+    CompletableFuture<Long> done = node.readIndex();
+    done.join();
     List<Callable<?>> waits =
         List.of(
             () -> propose().join(),
             () -> propose().get(),
             () -> propose().get(1, TimeUnit.HOURS),
             () -> propose().thenApply(n -> n).thenApplyAsync(n -> n, executor).join(),
+            () -> done.thenCompose(n -> node.readIndex()).thenApply(n -> n).join(),
             () -> node.readIndex().join(),
             () -> node.takeSnapshot().join(),
             () -> node.transferLeadership(0).join(),
@@ -167,6 +172,24 @@ class BlockingTest {
   }
 
   @Test
+  void waitingOnTheTransportsOnlyThreadThrowsIfPeersAreNeeded() throws Exception {
+    Transport real = network.transport("a");
+    Object onlyThread =
+        Proxy.newProxyInstance(
+            Transport.class.getClassLoader(),
+            new Class<?>[] {Transport.class},
+            (proxy, method, args) ->
+                method.getName().equals("isOnlyThread") ? true : method.invoke(real, args));
+    start(builder -> builder.transport((Transport) onlyThread));
+    MembershipChange grow = MembershipChange.none().addVoter(Member.of(2, "b"));
+    while (node.status().membership().voters().size() == 1) {
+      CompletableFuture<?> forced = node.forceMembershipChange(grow);
+      assertThat(node.readLocally(() -> forced).get()).isSameAs(forced);
+    }
+    assertDeadlockRefused(outcomeOf(() -> propose().join()));
+  }
+
+  @Test
   void waitingInACallbackThrowsAlsoWhenAgentsAreRunByHand() {
     TestCluster cluster = TestCluster.ofThree();
     RaftNode<Integer> leader = cluster.leader().node();
@@ -205,7 +228,7 @@ class BlockingTest {
     CompletableFuture<Long> read = node.readIndex();
     assertThat(node.close(Duration.ofMillis(100))).isFalse();
     assertThatThrownBy(() -> node.terminated().join())
-        .hasMessageContaining("close() gave up after 100 ms")
+        .hasMessageContaining("close() gave up")
         .hasMessageContaining("is still running on thread balsa-" + ID);
     assertThat(OutcomeTest.failure(stuck)).isInstanceOf(OutcomeUnknownException.class);
     assertThat(OutcomeTest.failure(behind)).isInstanceOf(RaftException.class);
@@ -216,6 +239,24 @@ class BlockingTest {
     assertNoThreadIsLeft();
     // It finishes the batch that it had, and is given no other.
     assertThat(machine.commands()).hasSize(2);
+  }
+
+  @Test
+  void closeEndsEveryFutureThoughEachCallbackBlocks() throws Exception {
+    start(builder -> {});
+    CompletableFuture<Void> gate = new CompletableFuture<>();
+    machine.beforeApply = gate::join;
+    List<CompletableFuture<Integer>> futures = List.of(propose(), propose(), propose());
+    List<CompletableFuture<Integer>> callbacks =
+        futures.stream().map(future -> future.whenComplete((n, failure) -> block())).toList();
+    gate.complete(null);
+    entered.get();
+    assertThat(node.close(Duration.ofMillis(100))).isFalse();
+    assertThat(futures).allMatch(CompletableFuture::isDone);
+    assertThat(callbacks).noneMatch(CompletableFuture::isDone);
+    assertThat(node.terminated()).isCompletedExceptionally();
+    released.complete(null);
+    assertNoThreadIsLeft();
   }
 
   @Test

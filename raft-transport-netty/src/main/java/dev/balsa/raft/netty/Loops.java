@@ -46,6 +46,16 @@ record Loops(EventLoopGroup group, boolean isOwn) {
     return false;
   }
 
+  /** Whether there is one loop, and the calling thread runs it. */
+  boolean isOnlyThread() {
+    for (EventExecutor loop : group) {
+      if (!loop.inEventLoop()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   /** Ends them if they are the transport's own. */
   void shutDown(long seconds) {
     if (isOwn) {

@@ -77,7 +77,7 @@ public final class NettyTransport implements Transport {
   private boolean started;
 
   // Each is null until start has got that far.
-  private Loops loops;
+  private volatile Loops loops;
   private ChannelGroup channels;
   private ThreadPoolExecutor files;
   private ThreadPoolExecutor names;
@@ -355,6 +355,12 @@ public final class NettyTransport implements Transport {
   public boolean isReachable(long id) {
     PeerLink link = links.get(id);
     return link != null && link.isOpen();
+  }
+
+  @Override
+  public boolean isOnlyThread() {
+    Loops running = loops;
+    return running != null && running.isOnlyThread();
   }
 
   @Override

@@ -932,6 +932,8 @@ class NettyTransportTest {
     EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     try {
       NettyTransport transport = start(new MemberId(0xabc, 10), o -> o.eventLoops(loops));
+      assertThat(transport.isOnlyThread()).isFalse();
+      assertThat(loops.submit(transport::isOnlyThread).get()).isTrue();
       RawPeer peer = dial(transport).hello(hello().setToId(0xabc).build());
       assertThat(threads("balsa-transport-" + 0xabc))
           .allMatch(name -> name.startsWith("balsa-transport-" + 0xabc + "-snapshots-"));

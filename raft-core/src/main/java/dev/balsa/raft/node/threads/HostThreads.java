@@ -9,10 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 
 /**
  * Turns the agents of a host, each on a thread of its own. One more thread watches them: it logs
@@ -23,12 +20,15 @@ import java.util.concurrent.TimeoutException;
  */
 public final class HostThreads implements AutoCloseable {
   /** How long {@link #close()} waits beyond the election timeout that a leader may need. */
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofMinutes(1);
+
+  /** The same while the state machine makes no progress. */
+  private static final Duration CLOSE_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration MAX_CLOSE_TIMEOUT = Duration.ofDays(365);
 
-  /** How long {@link RaftHost#abort} may take, unless a callback blocks it. */
-  private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(4);
+  /** How long {@link RaftHost#abort} may take, the closing of the transport included. */
+  private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(10);
 
   private final RaftHost host;
   private final String name;
@@ -104,58 +104,48 @@ public final class HostThreads implements AutoCloseable {
   /**
    * Shuts the host down and waits until it has terminated and the threads have ended; from one of
    * these threads itself it does not wait. Throws nothing if the host had failed: {@link
-   * RaftHost#terminated} tells. The same as {@link #close(Duration)} with an election timeout plus
-   * 10 seconds.
+   * RaftHost#terminated} tells.
+   *
+   * <p>Gives up as {@link #close(Duration)} does when nothing has been applied for an election
+   * timeout plus 10 seconds, and after an election timeout plus one minute in any case.
    */
   @Override
   public void close() {
     NodeOptions options = host.options();
-    close(options.tick().multipliedBy(options.electionTicks()).plus(CLOSE_TIMEOUT));
+    Duration transfer = options.tick().multipliedBy(options.electionTicks());
+    close(bounded(transfer.plus(CLOSE_IDLE_TIMEOUT)), bounded(transfer.plus(CLOSE_TIMEOUT)));
   }
 
   /**
    * As {@link #close()}, with a time limit of the caller's. A host that has not stopped by then is
-   * {@linkplain RaftHost#abort aborted}, which takes up to 4 seconds more. The stack of each thread
-   * that is still busy is logged; the thread is not interrupted.
+   * {@linkplain RaftHost#abort aborted}, which takes up to 10 seconds more. The stack of each
+   * thread that is still busy is logged; the thread is not interrupted.
    *
    * @param timeout how long to wait for an orderly stop
    * @return whether the host has stopped and no longer uses any state machine; false also if this
    *     call did not wait
    */
   public boolean close(Duration timeout) {
+    return close(bounded(timeout), bounded(timeout));
+  }
+
+  private static Duration bounded(Duration timeout) {
     Duration limit = timeout.isNegative() ? Duration.ZERO : timeout;
-    limit = limit.compareTo(MAX_CLOSE_TIMEOUT) > 0 ? MAX_CLOSE_TIMEOUT : limit;
+    return limit.compareTo(MAX_CLOSE_TIMEOUT) > 0 ? MAX_CLOSE_TIMEOUT : limit;
+  }
+
+  private boolean close(Duration idle, Duration limit) {
     long deadline = System.nanoTime() + limit.plus(ABORT_TIMEOUT).toNanos();
     host.shutdown();
-    watchdog.abortAfter(limit, "close() gave up after " + limit.toMillis() + " ms");
+    watchdog.abortAfter(idle, limit, "close() gave up");
     if (watchdog.isCurrentThread() || runners.stream().anyMatch(Runner::isCurrentThread)) {
       return false;
     }
-    boolean hasTerminated = awaitTermination(deadline);
-    watchdog.awaitEnd(deadline - System.nanoTime());
-    if (!hasTerminated || watchdog.hasAborted()) {
+    // It ends when the host has terminated, or when it has aborted the host.
+    if (!watchdog.awaitEnd(deadline) || watchdog.hasAborted()) {
       return false;
     }
     runners.forEach(Runner::awaitEnd);
     return true;
-  }
-
-  /** Not interruptible, so that an interrupted thread still closes the host whole. */
-  private boolean awaitTermination(long deadline) {
-    CompletableFuture<Void> terminated = host.terminated();
-    boolean wasInterrupted = false;
-    while (!terminated.isDone() && deadline - System.nanoTime() > 0) {
-      try {
-        terminated.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-      } catch (InterruptedException e) {
-        wasInterrupted = true;
-      } catch (ExecutionException | TimeoutException e) {
-        // Told by the host, to whoever asked.
-      }
-    }
-    if (wasInterrupted) {
-      Thread.currentThread().interrupt();
-    }
-    return terminated.isDone();
   }
 }

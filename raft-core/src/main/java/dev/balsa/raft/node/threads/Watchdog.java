@@ -5,6 +5,8 @@ import dev.balsa.raft.node.RaftHost;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
@@ -26,6 +28,9 @@ final class Watchdog {
   private static final long MAX_REPORT_INTERVAL_SECONDS = 300;
   private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** What blocked the apply worker may block the callback of every other future as well. */
+  private static final int MAX_CALLBACK_THREADS = 64;
+
   private final RaftHost host;
   private final Thread thread;
   private final List<Watch> watches = new ArrayList<>();
@@ -35,8 +40,21 @@ final class Watchdog {
   private volatile boolean hasAborted;
   private volatile @Nullable Deadline deadline;
 
-  /** When to abort the host, on {@link System#nanoTime}, and why. */
-  private record Deadline(long nanos, String why) {}
+  /** When entries were last seen to be applied, and how many by then. */
+  private long progressNanos = System.nanoTime();
+
+  private long entriesApplied;
+
+  /**
+   * When to abort the host: once it has applied nothing for {@code idleNanos} after {@code since},
+   * and at {@code latest} in any case. On {@link System#nanoTime}.
+   */
+  record Deadline(long since, long idleNanos, long latest, String why) {
+    long nanosLeft(long now, long progress) {
+      long idleFrom = progress - since > 0 ? progress : since;
+      return Math.min(latest - now, idleFrom + idleNanos - now);
+    }
+  }
 
   Watchdog(RaftHost host, String name) {
     this.host = host;
@@ -55,12 +73,23 @@ final class Watchdog {
     LockSupport.unpark(thread);
   }
 
-  void awaitEnd(long timeoutNanos) {
-    try {
-      TimeUnit.NANOSECONDS.timedJoin(thread, timeoutNanos);
-    } catch (InterruptedException e) {
+  /**
+   * Waits until this thread has ended or the deadline has passed; returns whether it has ended. Not
+   * interruptible, so that an interrupted thread still closes the host whole.
+   */
+  boolean awaitEnd(long deadlineNanos) {
+    boolean wasInterrupted = false;
+    while (thread.isAlive() && deadlineNanos - System.nanoTime() > 0) {
+      try {
+        TimeUnit.NANOSECONDS.timedJoin(thread, deadlineNanos - System.nanoTime());
+      } catch (InterruptedException e) {
+        wasInterrupted = true;
+      }
+    }
+    if (wasInterrupted) {
       Thread.currentThread().interrupt();
     }
+    return !thread.isAlive();
   }
 
   boolean isCurrentThread() {
@@ -71,12 +100,15 @@ final class Watchdog {
     return hasAborted;
   }
 
-  /** Aborts the host unless it has stopped by then. The earliest deadline counts. */
-  synchronized void abortAfter(Duration delay, String why) {
+  /**
+   * Aborts the host unless it has stopped after {@code limit}, or earlier once it has applied
+   * nothing for {@code idle}. Of several calls, the one whose limit ends first counts.
+   */
+  synchronized void abortAfter(Duration idle, Duration limit, String why) {
     Deadline current = deadline;
-    long nanos = System.nanoTime() + delay.toNanos();
-    if (current == null || nanos - current.nanos < 0) {
-      deadline = new Deadline(nanos, why);
+    long now = System.nanoTime();
+    if (current == null || now + limit.toNanos() - current.latest < 0) {
+      deadline = new Deadline(now, idle.toNanos(), now + limit.toNanos(), why);
       LockSupport.unpark(thread);
     }
   }
@@ -85,21 +117,33 @@ final class Watchdog {
     long nextCheck = System.nanoTime() + CHECK_NANOS;
     while (!isStopped) {
       long now = System.nanoTime();
-      Deadline due = deadline;
-      if (due != null && now - due.nanos >= 0) {
-        abort(due.why);
-        return;
-      }
       if (now - nextCheck >= 0) {
         // Checks are counted, not time, so a pause of the whole process is not taken for a hang.
         nextCheck = now + CHECK_NANOS;
-        watches.forEach(Watch::check);
+        check(now);
       }
-      LockSupport.parkNanos(
-          this, Math.min(nextCheck - now, due == null ? CHECK_NANOS : due.nanos - now));
+      Deadline due = deadline;
+      long left = due == null ? CHECK_NANOS : due.nanosLeft(now, progressNanos);
+      if (due != null && left <= 0) {
+        long waited = TimeUnit.NANOSECONDS.toSeconds(now - due.since);
+        abort(due.why + (waited == 0 ? "" : " after " + waited + " s"));
+        return;
+      }
+      LockSupport.parkNanos(this, Math.min(nextCheck - now, left));
       // An interrupt that stayed set would keep the thread from parking.
       Thread.interrupted();
     }
+  }
+
+  private void check(long now) {
+    // One call of the apply worker may work through a long backlog.
+    long applied = host.metrics().entriesApplied.value();
+    boolean hasApplied = applied != entriesApplied;
+    if (hasApplied) {
+      entriesApplied = applied;
+      progressNanos = now;
+    }
+    watches.forEach(watch -> watch.check(hasApplied));
   }
 
   private void abort(String reason) {
@@ -116,7 +160,28 @@ final class Watchdog {
     }
     IllegalStateException cause = new IllegalStateException(why.toString());
     stacks.forEach(cause::addSuppressed);
-    host.abort(cause);
+    ThreadPoolExecutor callbacks =
+        new ThreadPoolExecutor(
+            MAX_CALLBACK_THREADS,
+            MAX_CALLBACK_THREADS,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            task -> {
+              Thread callback = new Thread(task, thread.getName() + "-abort");
+              callback.setDaemon(true);
+              return callback;
+            });
+    host.abort(cause, callbacks);
+    watches.forEach(watch -> watch.runner.stop());
+    callbacks.shutdown();
+    try {
+      if (!callbacks.awaitTermination(1, TimeUnit.SECONDS)) {
+        LOG.warn("member {}: callbacks of failed futures are still running", host.self());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private static Throwable stackOf(Thread thread) {
@@ -139,23 +204,34 @@ final class Watchdog {
       this.reportAt = firstReportAt();
     }
 
+    private boolean mayApply() {
+      return activity.agentName().equals(host.options().applyOnLoop() ? "loop" : "apply");
+    }
+
     private long firstReportAt() {
       // Writing a large snapshot takes long and holds up no request.
       boolean isSnapshotWorker = activity.agentName().equals("snapshot");
       return isSnapshotWorker ? MAX_REPORT_INTERVAL_SECONDS : firstReportSeconds;
     }
 
-    void check() {
+    void check(boolean hasApplied) {
       if (runner.isAbandoned()) {
-        String remedy = "; close the node before the executor";
-        abortAfter(Duration.ZERO, "the executor of its loop was shut down" + remedy);
+        String remedy = " (close the node before the executor)";
+        abortAfter(Duration.ZERO, Duration.ZERO, "the executor of its loop was shut down" + remedy);
       }
       Thread owner = activity.thread();
       long now = activity.currentCall();
       if (owner == null) {
+        if (++seconds == firstReportSeconds) {
+          LOG.warn(
+              "member {}: the executor of its loop has not run it for {} s; a task there blocks,"
+                  + " perhaps on a future of this node",
+              host.self(),
+              seconds);
+        }
         return;
       }
-      if (now == 0 || now != call) {
+      if (now == 0 || now != call || (hasApplied && mayApply())) {
         if (seconds >= firstReportAt()) {
           LOG.info("thread {} continues after about {} s", owner.getName(), seconds);
         }
