@@ -184,7 +184,7 @@ class BlockingTest {
     MembershipChange grow = MembershipChange.none().addVoter(Member.of(2, "b"));
     while (node.status().membership().voters().size() == 1) {
       CompletableFuture<?> forced = node.forceMembershipChange(grow);
-      assertThat(node.readLocally(() -> forced).get()).isSameAs(forced);
+      assertThat(node.readLocally(forced::isCancelled).get()).isFalse();
     }
     assertDeadlockRefused(outcomeOf(() -> propose().join()));
   }
