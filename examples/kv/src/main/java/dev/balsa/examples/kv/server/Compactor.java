@@ -22,7 +22,9 @@ final class Compactor {
 
   private static final Duration LONGEST_PAUSE = Duration.ofMinutes(6);
   private static final Duration SHORTEST_PAUSE = Duration.ofMillis(100);
-  private static final Duration REVISION_PAUSE = Duration.ofSeconds(10);
+
+  /** Short, because the history that builds up meanwhile is in memory and in every snapshot. */
+  private static final Duration REVISION_PAUSE = Duration.ofMillis(500);
 
   private final AutoCompaction policy;
   private final ServiceContext context;

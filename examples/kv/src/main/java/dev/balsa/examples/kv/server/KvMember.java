@@ -248,7 +248,9 @@ public final class KvMember implements AutoCloseable {
                       .electionTicks(electionTicks)
                       .requestTimeout(requestTimeout)
                       .applyOnLoop(true)
-                      .snapshotEvery(config.snapshotCount()))
+                      .snapshotEvery(config.snapshotCount())
+                      .snapshotEveryBytes(config.snapshotBytes())
+                      .trailingBytes(config.trailingBytes()))
           .start();
     } catch (IOException | IllegalStateException | IllegalArgumentException e) {
       throw new StartException("cannot start member " + config.name() + ": " + e.getMessage(), e);

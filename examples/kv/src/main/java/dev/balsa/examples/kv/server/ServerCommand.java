@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.tls.TlsConfig;
 import dev.balsa.examples.kv.tls.TlsFlags;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.wal.WalConfig;
 import java.time.Duration;
 import java.util.List;
@@ -128,6 +129,13 @@ public final class ServerCommand implements Callable<MemberConfig> {
       description =
           "take a snapshot after so many entries, or more if it is large (default: ${DEFAULT-VALUE})")
   private long snapshotCount;
+
+  @Option(
+      names = "--snapshot-mib",
+      paramLabel = "MIB",
+      description =
+          "also take a snapshot after so many MiB of entries, or half the size of the last one if that is more (default: ${DEFAULT-VALUE})")
+  private long snapshotMib = NodeOptions.DEFAULTS.snapshotEveryBytes() >> 20;
 
   @Option(
       names = "--wal-segment-mib",
@@ -278,7 +286,8 @@ public final class ServerCommand implements Callable<MemberConfig> {
         interval("--experimental-watch-progress-notify-interval", watchProgress),
         autoCompaction(),
         interval("--experimental-corrupt-check-time", corruptionCheck),
-        Duration.ofSeconds(tokenSeconds));
+        Duration.ofSeconds(tokenSeconds),
+        snapshotMib << 20);
   }
 
   /**
@@ -365,6 +374,9 @@ public final class ServerCommand implements Callable<MemberConfig> {
     }
     if (snapshotCount < 1) {
       throw wrong("--snapshot-count is at least 1, not " + snapshotCount);
+    }
+    if (snapshotMib < 1 || snapshotMib > 1 << 20) {
+      throw wrong("--snapshot-mib is from 1 to 1048576, not " + snapshotMib);
     }
     if (segmentMib < 1 || segmentMib > 1024) {
       throw wrong("--wal-segment-mib is from 1 to 1024, not " + segmentMib);

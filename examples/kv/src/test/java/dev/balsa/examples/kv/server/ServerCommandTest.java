@@ -66,6 +66,7 @@ class ServerCommandTest {
             "--heartbeat-interval=20",
             "--election-timeout=200",
             "--snapshot-count=500",
+            "--snapshot-mib=8",
             "--quota-backend-bytes=1000000");
     assertThat(config.dataDirectory()).isEqualTo(Path.of("/data"));
     assertThat(config.listenClientUrls()).containsExactly("http://0.0.0.0:1", "http://[::1]:2");
@@ -74,6 +75,8 @@ class ServerCommandTest {
     assertThat(config.cluster().token()).isEqualTo("t");
     assertThat(config.heartbeat()).isEqualTo(Duration.ofMillis(20));
     assertThat(config.snapshotCount()).isEqualTo(500);
+    assertThat(config.snapshotBytes()).isEqualTo(8 << 20);
+    assertThat(config.trailingBytes()).isEqualTo(2 << 20);
     assertThat(config.quotaBytes()).isEqualTo(1_000_000);
     assertThat(config.cluster().members().addresses().values())
         .containsExactlyInAnyOrder("127.0.0.1:1001", "127.0.0.1:1002", "127.0.0.1:1003");
@@ -114,6 +117,7 @@ class ServerCommandTest {
         "--heartbeat-interval=0 | --heartbeat-interval is from 1 to 10000 ms, not 0",
         "--election-timeout=100 | --election-timeout 100 is not from 5 to 100 times",
         "--snapshot-count=0 | --snapshot-count is at least 1, not 0",
+        "--snapshot-mib=0 | --snapshot-mib is from 1 to 1048576, not 0",
         "--wal-segment-mib=0 | --wal-segment-mib is from 1 to 1024, not 0",
         "--quota-backend-bytes=-1 | --quota-backend-bytes is 0 or more, not -1",
         "--auto-compaction-mode=some | --auto-compaction-mode is one of periodic, revision, not 'some'",
