@@ -159,7 +159,8 @@ class OutcomeTest {
     follower.turn("loop");
     cluster.cutOff(follower.id);
     cluster.settle();
-    for (int i = 0; i < 20; i++) {
+    // More than the leader keeps for a follower that it has just heard from.
+    for (int i = 0; i < 40; i++) {
       leader.node().propose(Tally.command("more" + i));
       cluster.settle();
     }
