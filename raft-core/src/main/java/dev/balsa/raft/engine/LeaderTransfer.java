@@ -160,6 +160,9 @@ final class LeaderTransfer {
 
   void onTick() {
     if (raft.now() >= dueAt()) {
+      if (!timeoutNowSent) {
+        replicator.find(target).onTransferMissed();
+      }
       target = 0;
     }
   }
