@@ -127,10 +127,7 @@ final class Leader implements Role {
       transfer.maybeBegin(peer -> !peer.isStorageFull() && peer.snapshotWanted() == 0);
     }
     Repair repair = raft.requests().repair();
-    // A peer with a stalled disk answers heartbeats but can never take over. Waiting for it would
-    // keep this leader from applying anything.
-    if (repair.wantedFrom() > 0
-        && !transfer.maybeBegin(peer -> peer.snapshotWanted() == 0 && !peer.isStuck())) {
+    if (repair.wantedFrom() > 0 && !transfer.maybeBegin(peer -> peer.snapshotWanted() == 0)) {
       repair.giveUp();
     }
   }

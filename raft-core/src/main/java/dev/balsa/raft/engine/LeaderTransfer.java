@@ -160,9 +160,6 @@ final class LeaderTransfer {
 
   void onTick() {
     if (raft.now() >= dueAt()) {
-      if (!timeoutNowSent) {
-        replicator.find(target).onTransferMissed();
-      }
       target = 0;
     }
   }

@@ -52,9 +52,6 @@ public final class Progress {
   /** The peer asks for a snapshot at or above this index; 0 if for none. */
   private long snapshotWanted;
 
-  /** A leadership transfer timed out waiting for it, and it has acknowledged nothing since. */
-  private boolean stuck;
-
   private long sentCommit;
   private long lastContact;
   private long ackedRound;
@@ -87,7 +84,6 @@ public final class Progress {
     this.storageFull = other.storageFull;
     this.mayHold = other.mayHold;
     this.snapshotWanted = other.snapshotWanted;
-    this.stuck = other.stuck;
     this.sentCommit = other.sentCommit;
     this.lastContact = other.lastContact;
     this.ackedRound = other.ackedRound;
@@ -121,7 +117,6 @@ public final class Progress {
     sink.put(storageFull);
     sink.put(mayHold);
     sink.put(snapshotWanted);
-    sink.put(stuck);
     sink.put(sentCommit);
     sink.putAge(now, lastContact, electionTicks);
     sink.put(ackedRound);
@@ -168,17 +163,6 @@ public final class Progress {
 
   public long snapshotWanted() {
     return snapshotWanted;
-  }
-
-  /** Whether it missed a leadership transfer and has not advanced since, as with a stalled disk. */
-  public boolean isStuck() {
-    return stuck;
-  }
-
-  /** A leadership transfer timed out before the peer had the whole log. */
-  public void onTransferMissed() {
-    // A snapshot may take much longer than a transfer, and is acknowledged only at its end.
-    stuck = state != ProgressState.SNAPSHOT;
   }
 
   public long lastContact() {
@@ -290,7 +274,6 @@ public final class Progress {
       return false;
     }
     match = index;
-    stuck = false;
     next = Math.max(next, index + 1);
     inflights.freeTo(index);
     return true;

@@ -272,41 +272,6 @@ class SnapshotRequestTest {
     assertThat(node.machineIndex()).isEqualTo(4);
   }
 
-  /** Member 1 leads with a corrupt state machine; only member 3 has a sound one, and it lags. */
-  private static TestNode corruptLeader() {
-    TestNode node = follower();
-    node.restoreFromLeader();
-    node.receive(node.peer(2).beats(1, id(1, 4)));
-    node.tick(25).becomeLeader();
-    return node.receive(node.peer(2).accepts(node.term(), 6));
-  }
-
-  private static void answerHeartbeats(TestNode leader, int ticks) {
-    for (int i = 0; i < ticks; i++) {
-      long term = leader.term();
-      leader.receive(leader.peer(2).wantsSnapshot(term, 3), leader.peer(3).answersBeat(term, 0));
-      leader.tick(1);
-    }
-  }
-
-  @Test
-  void corruptLeaderDoesNotWaitForAPeerWhoseDiskHasStalled() {
-    TestNode leader = corruptLeader();
-    answerHeartbeats(leader, 35);
-    assertThat(leader.status().transferee()).isZero();
-    assertThat(leader.machineIndex()).isEqualTo(6);
-  }
-
-  @Test
-  void corruptLeaderWaitsForAPeerThatIsCatchingUp() {
-    TestNode leader = corruptLeader();
-    answerHeartbeats(leader, 25);
-    leader.receive(leader.peer(3).accepts(leader.term(), 2));
-    answerHeartbeats(leader, 10);
-    assertThat(leader.status().transferee()).isEqualTo(3);
-    assertThat(leader.machineIndex()).isEqualTo(3);
-  }
-
   // ---------------------------------------------------------------- the leader
 
   /**

@@ -33,17 +33,6 @@ class ProgressTest {
   }
 
   @Test
-  void missedTransferMarksAPeerAsStuckUnlessItIsFetchingASnapshot() {
-    peer.onTransferMissed();
-    assertThat(peer.isStuck()).isTrue();
-    peer.maybeAdvance(1);
-    assertThat(peer.isStuck()).isFalse();
-    peer.becomeSnapshot(9, 0);
-    peer.onTransferMissed();
-    assertThat(peer.isStuck()).isFalse();
-  }
-
-  @Test
   void replicationPipelinesUpToItsWindow() {
     replicateFrom(10);
     peer.onAppendSent(12, 100);

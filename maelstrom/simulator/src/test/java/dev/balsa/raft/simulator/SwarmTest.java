@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.coverage.Marks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.tool.Ledger;
@@ -65,8 +66,8 @@ class SwarmTest {
     assertThat(report.vacuous()).isLessThanOrEqualTo(Math.max(1, report.seeds() / 100));
     assertThat(report.leaders()).isGreaterThan(10 * report.seeds());
     assertThat(report.crashes()).isGreaterThan(2 * report.seeds());
-    assertThat(SimulationReport.allMarks())
+    assertThat(report.marks().keySet())
         .as("nothing comes about that the rules exclude")
-        .containsAll(report.marks().keySet());
+        .noneMatch(Marks::isImpossible);
   }
 }

@@ -45,8 +45,16 @@ public final class NodeView implements TraceSink {
   /** The tick at which it was last asked to hand over. */
   private long transferAskedAt;
 
+  private boolean awaitsRestore;
+
+  /** Whether the member has declared its state corrupt, and has not been restored since. */
+  public boolean awaitsRestore() {
+    return awaitsRestore;
+  }
+
   @Override
   public void on(TraceEvent event) {
+    awaitsRestore &= !(event instanceof TraceEvent.Restoring);
     changed |= !onRoutine(event) && (onProgress(event) || onLog(event) || onRole(event));
   }
 
@@ -65,6 +73,8 @@ public final class NodeView implements TraceSink {
       }
     } else if (event instanceof TraceEvent.TransferAsked) {
       transferAskedAt = ticks;
+    } else if (event instanceof TraceEvent.SnapshotAsked asked) {
+      awaitsRestore |= asked.refusal() == null;
     } else {
       return false;
     }

@@ -68,9 +68,18 @@ final class Minority<R> {
         member.disk().isStalled()
             ? Fate.STALLED
             : Fate.values()[chance.below(Fate.values().length)];
+    if (fate == Fate.STALLED && world.members().stream().anyMatch(Minority::awaitsRestore)) {
+      // It may have the only intact state. While it answers, a leader with a corrupt one is right
+      // to wait for it.
+      return Fate.PAUSED;
+    }
     // Without these two, whoever is heard and does not hear may disturb the others for ever.
     boolean isGuarded = world.options().preVote() && world.options().checkQuorum();
     return fate == Fate.DEAF && !isGuarded ? Fate.CUT_OFF : fate;
+  }
+
+  private static boolean awaitsRestore(SimulatedMember<?> member) {
+    return member.isUp() && member.view().awaitsRestore();
   }
 
   boolean contains(SimulatedMember<R> member) {
