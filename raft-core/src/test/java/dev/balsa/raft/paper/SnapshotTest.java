@@ -103,8 +103,8 @@ class SnapshotTest {
     leader.receive(leader.peer(3).accepts(2, 9)).holdFetches(true);
     leader.receive(leader.peer(2).rejects(2, 8, id(1, 3)));
     assertThat(leader.fetchesUnderWay()).isEqualTo(1);
-    assertThat(leader.snapshot(6)).isTrue();
-    assertThat(leader.status().firstIndex()).isEqualTo(4);
+    assertThat(leader.snapshot(5)).isTrue();
+    assertThat(leader.status().firstIndex()).isEqualTo(5);
     leader.sent().clear();
     leader.holdFetches(false);
     assertThat(leader.takeOnly(InstallSnapshot.class).to()).isEqualTo(2);
