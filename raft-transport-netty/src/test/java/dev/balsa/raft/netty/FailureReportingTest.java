@@ -213,7 +213,8 @@ class FailureReportingTest {
     Callable<NettyTransport> startOnLoop = () -> start(ONE, null, o -> o.eventLoops(local));
     assertThatThrownBy(() -> local.submit(startOnLoop).get())
         .hasMessageContaining("call it from another thread");
-    assertThat(threadsOfOne()).isEmpty();
+    // On an event loop, the clean-up stops the threads but does not wait for them.
+    awaitTrue(() -> threadsOfOne().isEmpty());
   }
 
   @Test
