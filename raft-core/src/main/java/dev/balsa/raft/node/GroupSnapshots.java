@@ -253,6 +253,10 @@ final class GroupSnapshots {
 
   /** Called by the snapshot worker. */
   private void write(SnapshotMetadata snapshot, StateMachine.Snapshot view, long latest) {
+    if (parts.terminated) {
+      // After an abort the directory may have another owner.
+      return;
+    }
     try {
       SnapshotStore store = parts.storage.snapshots();
       // Nothing is fetched meanwhile, so the log cannot come to need one of these.

@@ -161,6 +161,12 @@ final class EntryMover {
                   header.endPosition(),
                   maxBytes - bytes,
                   MAX_LOOKS - looks);
+      if (!found.places().isEmpty() && !isAffordable(bytes, found.places().get(0))) {
+        // The search returns at least one entry. A copy that waited for a new segment would hold
+        // up the compaction that frees one. This group's next snapshot makes the copy unnecessary.
+        reclaimBelow = 0;
+        return;
+      }
       bytes += copy(nextGroup, group.getValue(), found.places());
       looks += (int) (found.next() - from) + LOOKS_PER_GROUP;
       nextIndex = found.next();
@@ -168,6 +174,11 @@ final class EntryMover {
         group = groups.from(nextGroup + 1);
       }
     }
+  }
+
+  private boolean isAffordable(int bytesSoFar, Place entry) {
+    return (!spares.isFull() && !spares.isLow())
+        || bytesSoFar + (long) entry.length() <= affordableBytes();
   }
 
   private int copy(long id, GroupLog group, List<Place> places) throws IOException {

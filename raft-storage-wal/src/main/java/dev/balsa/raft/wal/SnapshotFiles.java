@@ -40,6 +40,7 @@ final class SnapshotFiles implements SnapshotStore {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
 
   private final WalConfig config;
+  private boolean isClosed;
   private final FileSystem fileSystem;
   private final Path directory;
   private long clusterId;
@@ -185,6 +186,7 @@ final class SnapshotFiles implements SnapshotStore {
 
   @Override
   public synchronized Sink create(long group, SnapshotMetadata snapshot) throws IOException {
+    requireOpen();
     Path path = path(group, snapshot.id(), BEING_TAKEN);
     closeSink(path);
     if (fileSystem.exists(path)) {
@@ -221,6 +223,7 @@ final class SnapshotFiles implements SnapshotStore {
   @Override
   public synchronized Sink receive(long group, SnapshotMetadata snapshot, long size, long digest)
       throws IOException {
+    requireOpen();
     if (size < 0) {
       throw new WalException("a snapshot of " + size + " bytes was announced");
     }
@@ -419,6 +422,7 @@ final class SnapshotFiles implements SnapshotStore {
 
   @Override
   public synchronized void removeAbove(long group, long index) throws IOException {
+    requireOpen();
     String prefix = prefix(group);
     for (String name : fileSystem.list(directory)) {
       if (!name.startsWith(prefix)) {
@@ -434,6 +438,7 @@ final class SnapshotFiles implements SnapshotStore {
 
   @Override
   public synchronized void retainFrom(long group, EntryId id) throws IOException {
+    requireOpen();
     String prefix = prefix(group);
     String first = path(group, new EntryId(0, id.index()), FINISHED).getFileName().toString();
     List<Path> old = new ArrayList<>();
@@ -458,8 +463,16 @@ final class SnapshotFiles implements SnapshotStore {
   synchronized void close() throws IOException {
     // The directory is not this process's any more when a late reader closes.
     obsolete.clear();
+    isClosed = true;
     for (SnapshotFileSink sink : List.copyOf(sinks.values())) {
       sink.close();
+    }
+  }
+
+  /** Another process may own the directory by now, and its snapshots must not be touched. */
+  private void requireOpen() throws WalException {
+    if (isClosed) {
+      throw new WalException("the log in " + directory.getParent() + " is closed");
     }
   }
 }

@@ -13,7 +13,8 @@ import java.util.random.RandomGenerator;
  * either, so that a simulation can hand in its own.
  */
 final class Surroundings {
-  private static final long IDLE_SECONDS = 5;
+  /** Short, so that no thread outlives a log that is closed. Segments are made rarely. */
+  private static final long IDLE_MILLIS = 1;
 
   private Surroundings() {}
 
@@ -23,8 +24,8 @@ final class Surroundings {
         new ThreadPoolExecutor(
             1,
             1,
-            IDLE_SECONDS,
-            TimeUnit.SECONDS,
+            IDLE_MILLIS,
+            TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
             task -> {
               Thread thread = new Thread(task, "balsa-wal-spare");
