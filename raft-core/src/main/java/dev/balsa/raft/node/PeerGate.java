@@ -42,6 +42,8 @@ final class PeerGate implements Transport.Listener {
   /** Why a peer refused this member last; told once, not with each attempt. The first loop's. */
   private final TreeMap<Long, HandshakeRefusal> refusals = new TreeMap<>();
 
+  private final RefusalLog refusalLog;
+
   private final BootEpochs bootEpochs = new BootEpochs();
 
   /** Whether another member of this cluster has connected since the start. */
@@ -49,6 +51,7 @@ final class PeerGate implements Transport.Listener {
 
   PeerGate(HostParts parts) {
     this.parts = parts;
+    this.refusalLog = new RefusalLog(parts.clock);
   }
 
   /** The gate through which one group's messages come. */
@@ -111,7 +114,7 @@ final class PeerGate implements Transport.Listener {
     MemberId self = parts.identity.member();
     MemberId from = handshake.from();
     if (handshake.clusterId() != parts.identity.clusterId()) {
-      LOG.warn(
+      refusalLog.warn(
           "refused member {}: it belongs to cluster {}, this is cluster {}; give it the directory"
               + " and the addresses of one cluster",
           from,
@@ -120,7 +123,7 @@ final class PeerGate implements Transport.Listener {
       return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
     }
     if (!handshake.to().matches(self)) {
-      LOG.warn(
+      refusalLog.warn(
           "refused member {}: it looks for member {}, this is {}; check the addresses",
           from,
           handshake.to(),
@@ -130,7 +133,7 @@ final class PeerGate implements Transport.Listener {
     Long incarnation = parts.peers.boundIncarnation(from.id());
     if (incarnation != null && incarnation != from.incarnation()) {
       // An emptied directory under an old id has forgotten its votes and what it acknowledged.
-      LOG.warn(
+      refusalLog.warn(
           "refused member {}: its id belongs to the data directory {}; {}",
           from,
           Long.toHexString(incarnation),
@@ -141,7 +144,7 @@ final class PeerGate implements Transport.Listener {
     Start seen = bootEpochs.highest(from, start);
     if (start.isOutdatedBy(seen)) {
       // An older copy of a directory has forgotten the votes and acknowledgements made since.
-      LOG.warn(
+      refusalLog.warn(
           "refused member {}: its directory was started {} times, it has been here with start {};"
               + " {} must not come back",
           from,
@@ -154,7 +157,7 @@ final class PeerGate implements Transport.Listener {
     int required = requiredFeatureLevel(from.id());
     if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
       // It could not read what the group may have written since the level was raised.
-      LOG.warn(
+      refusalLog.warn(
           "refused member {}: it supports feature level {} and its group is at level {}; upgrade it",
           from,
           handshake.featureLevel(),

@@ -110,6 +110,18 @@ class StatusAndLogTest {
   }
 
   @Test
+  void aPeerThatKeepsDiallingIsLoggedOnceInThirtySeconds() {
+    long[] nanos = {0};
+    RefusalLog refusals = new RefusalLog(() -> nanos[0]);
+    for (int second = 0; second <= 30; second++) {
+      nanos[0] = second * 1_000_000_000L;
+      refusals.warn("refused member {}", 7);
+    }
+    refusals.warn("refused member {}", 8);
+    assertThat(log.text().lines().filter(line -> line.contains("refused member"))).hasSize(3);
+  }
+
+  @Test
   void theLogSaysWhoLedWhenAndWhy() {
     TestMember first = settledLeader();
     TestMember second = cluster.follower();
