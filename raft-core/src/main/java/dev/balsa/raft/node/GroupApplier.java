@@ -40,9 +40,6 @@ final class GroupApplier<R> {
   private GroupLoop<R> group;
   private long applied;
 
-  /** How many bytes of entries were applied since the state was last viewed. */
-  private long bytesSinceView;
-
   private boolean isReportDue;
 
   private long restoredBytes;
@@ -171,7 +168,7 @@ final class GroupApplier<R> {
       return;
     }
     try {
-      bytesSinceView += requireIntact(entries);
+      requireIntact(entries);
       if (batch.size() > 0) {
         long before = parts.clock.nanoTime();
         machine.apply(batch);
@@ -188,20 +185,14 @@ final class GroupApplier<R> {
     servePark();
   }
 
-  /**
-   * Damage in memory or on the way here must not become state that all later reads believe. Returns
-   * how many bytes they are.
-   */
-  private static long requireIntact(List<Entry> entries) {
-    long bytes = 0;
+  /** Damage in memory or on the way here must not become state that all later reads believe. */
+  private static void requireIntact(List<Entry> entries) {
     for (int i = 0; i < entries.size(); i++) {
       Entry entry = entries.get(i);
       if (!entry.intact()) {
         throw new IllegalStateException("entry " + entry + " is damaged");
       }
-      bytes += entry.data().length;
     }
-    return bytes;
   }
 
   private void restore(SnapshotMetadata snapshot) {
@@ -228,12 +219,11 @@ final class GroupApplier<R> {
     try {
       StateMachine.Snapshot snapshot = machine.snapshot();
       long index = applied;
-      bytesSinceView = 0;
       group.post(
           () -> {
             // What this turn has applied is told only when it ends. A small state could be written
             // before that, and the core does not compact what it has not heard of.
-            group.onApplied(index, 0);
+            group.onApplied(index);
             group.snapshots().onTaken(index, snapshot);
           });
     } catch (Throwable e) {
@@ -293,8 +283,7 @@ final class GroupApplier<R> {
       group.post(() -> group.snapshots().onRestored(snapshot, size));
     }
     long index = applied;
-    long bytes = bytesSinceView;
-    group.post(() -> group.onApplied(index, bytes));
+    group.post(() -> group.onApplied(index));
   }
 
   private void servePark() {

@@ -317,15 +317,11 @@ final class GroupLoop<R> extends TickWheel.Timer {
     isStatusOld = true;
   }
 
-  /**
-   * The state machine has applied everything up to here.
-   *
-   * @param bytes how many bytes of entries it was since its state was last viewed
-   */
-  void onApplied(long index, long bytes) {
+  /** The state machine has applied everything up to here. */
+  void onApplied(long index) {
     touch();
     raw.onApplied(index);
-    snapshots.onApplied(index, bytes);
+    snapshots.onApplied(index);
     isStatusOld = true;
   }
 

@@ -139,7 +139,7 @@ final class GroupSnapshots {
     }
   }
 
-  void onApplied(long applied, long bytesSinceLast) {
+  void onApplied(long applied) {
     schedule.onApplied(applied);
     takeIfDue();
   }
