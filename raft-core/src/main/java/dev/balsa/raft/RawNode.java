@@ -455,7 +455,7 @@ public final class RawNode {
    * write, but not synced by itself: the file of the snapshot before may go only when a later Ready
    * that {@linkplain dev.balsa.raft.model.Persist#mustSync() must be synced} is durable.
    *
-   * @param snapshot at most at the applied index
+   * @param snapshot at most at the applied index; the current one again, to drop more entries
    * @param firstIndex the first index to keep; at most the snapshot's index plus one
    * @return whether anything was compacted
    */

@@ -46,7 +46,8 @@ public interface StateMachine<R> {
 
   /**
    * Replaces the whole state by a snapshot's. Not only at a start: a member that lacks too much
-   * gets a snapshot of the leader's while it runs. So what is there has to go first.
+   * gets a snapshot of the leader's while it runs. So what is there has to go first. May close the
+   * stream.
    *
    * @throws IOException if these bytes are not a snapshot of this machine. The node stops
    */
@@ -54,7 +55,7 @@ public interface StateMachine<R> {
 
   /** A state to be written out. */
   interface Snapshot {
-    /** Writes the state; called once, off the apply thread. */
+    /** Writes the state; called once, off the apply thread. May close the stream. */
     void writeTo(OutputStream out) throws IOException;
   }
 
