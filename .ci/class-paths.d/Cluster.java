@@ -101,8 +101,11 @@ public final class Cluster {
     RaftNode<String> two = start(2);
     retry(() -> two.propose("first".getBytes()).get());
     for (RaftNode<String> node : List.of(one, two)) {
-      retry(() -> node.readIndex().get());
-      retry(() -> node.takeSnapshot().get());
+      // A new leader keeps its log for an election timeout, in case the third member is alive.
+      do {
+        retry(() -> node.propose("first".getBytes()).get());
+        retry(() -> node.takeSnapshot().get());
+      } while (node.status().firstIndex() == 1);
     }
     Register late = new Register();
     RaftNode<String> three = start(3, late);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
-import dev.balsa.raft.simulator.coverage.Marks;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
 import java.lang.management.ManagementFactory;
