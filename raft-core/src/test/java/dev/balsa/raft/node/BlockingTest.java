@@ -293,7 +293,7 @@ class BlockingTest {
     CompletableFuture<Integer> open = propose();
     assertThatThrownBy(() -> node.terminated().join())
         .hasMessageContaining("close the node before the executor");
-    assertThat(OutcomeTest.failure(open)).isInstanceOf(RaftException.class);
+    assertThatThrownBy(open::join).hasCauseInstanceOf(RaftException.class);
     assertPortAndLogAreReleased();
     assertNoThreadIsLeft();
   }
