@@ -23,7 +23,10 @@ final class ClientPort implements AutoCloseable {
 
   private final Server server;
 
-  private ClientPort(Server server) {
+  private final ProtocolSwitch protocols;
+
+  private ClientPort(Server server, ProtocolSwitch protocols) {
+    this.protocols = protocols;
     this.server = server;
   }
 
@@ -75,7 +78,7 @@ final class ClientPort implements AutoCloseable {
               + FLAG,
           e);
     }
-    return new ClientPort(server);
+    return new ClientPort(server, protocols);
   }
 
   /** The port of the first address, which is of interest if any free one was asked for. */
@@ -88,17 +91,21 @@ final class ClientPort implements AutoCloseable {
     server.shutdown();
   }
 
-  /** Takes no more calls, and gives those under way a moment. */
+  /**
+   * Takes no more calls, gives those in flight a moment, and then closes their sockets.
+   *
+   * <p>Never {@link Server#shutdownNow}: it resets streams with CANCEL, and etcd's Go client
+   * retries every call that ends as CANCELLED, even a write that may have been applied. A lost
+   * connection is UNAVAILABLE, on which it retries no write.
+   */
   @Override
   public void close() {
     beginToClose();
     try {
-      if (!server.awaitTermination(GOODBYE_SECONDS, TimeUnit.SECONDS)) {
-        server.shutdownNow();
-      }
+      server.awaitTermination(GOODBYE_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
-      server.shutdownNow();
       Thread.currentThread().interrupt();
     }
+    protocols.disconnectAll();
   }
 }

@@ -10,12 +10,15 @@ import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.List;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
@@ -40,6 +43,7 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
       InternalProtocolNegotiators.serverPlaintext();
   private final SslContext tls;
   private final Supplier<ChannelHandler> http;
+  private final ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
 
   /** When garbage was last logged; a flood of it must not become a flood of lines. */
   private volatile long loggedNanos = System.nanoTime() - LOG_EVERY_NANOS;
@@ -70,6 +74,16 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
     plaintext.close();
   }
 
+  /** Closes every socket without resetting its streams. */
+  void disconnectAll() {
+    for (var channel : channels) {
+      ChannelHandlerContext first = channel.pipeline().firstContext();
+      if (first != null) {
+        first.close();
+      }
+    }
+  }
+
   private final class Peek extends ByteToMessageDecoder {
     private final GrpcHttp2ConnectionHandler grpc;
 
@@ -82,6 +96,7 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+      channels.add(context.channel());
       if (tls != null) {
         context.pipeline().addBefore(context.name(), null, tls.newHandler(context.alloc()));
       }

@@ -14,7 +14,10 @@ import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.wal.Wal;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -38,6 +41,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -106,6 +110,28 @@ class KvMemberTest {
     assertThat(after.getKvsList()).isEqualTo(before.getKvsList()).hasSize(1);
     assertThat(after.getHeader().getMemberId()).isEqualTo(before.getHeader().getMemberId());
     assertThat(after.getHeader().getClusterId()).isEqualTo(before.getHeader().getClusterId());
+  }
+
+  /** etcd's Go client retries a write that ends as CANCELLED, and none that ends as UNAVAILABLE. */
+  @Test
+  void writeThatIsOpenAtShutdownEndsAsUnavailable() throws Exception {
+    start();
+    var call = channel.newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
+    CompletableFuture<Status> ended = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            ended.complete(status);
+          }
+        },
+        new Metadata());
+    call.sendMessage(ServiceFixture.putRequest("a", "1").build());
+    // On the same connection, so the member has the open call once this one has returned.
+    kv().put(ServiceFixture.putRequest("b", "1").build());
+    member.close();
+    member = null;
+    assertThat(ended.get(60, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test
