@@ -142,6 +142,11 @@ final class MemberMetrics {
         "etcd_server_proposals_failed",
         "Proposals of this member's clients that came to nothing, or of which nobody knows.",
         context.requests().failedProposals());
+    counter(
+        all,
+        "balsa_snapshots_installed",
+        "Snapshots received from a leader and installed.",
+        host.snapshotsInstalled.value());
     histogram(
         all,
         "etcd_disk_wal_fsync_duration_seconds",
