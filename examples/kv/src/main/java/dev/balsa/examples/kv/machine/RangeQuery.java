@@ -36,7 +36,8 @@ public final class RangeQuery {
     sort(request, found);
     boolean more = request.getLimit() > 0 && found.size() > request.getLimit();
     if (more) {
-      found = found.subList(0, (int) request.getLimit());
+      // A copy: a view would keep every sorted key, once for each range of a transaction.
+      found = new ArrayList<>(found.subList(0, (int) request.getLimit()));
     }
     return new Result.Range(state.revision(), found, more, count, request.getKeysOnly());
   }
