@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,7 @@ public final class LeaseClock {
   /** All below is guarded by this. Times are on this clock's own axis, without the standstills. */
   private final Map<Long, Timed> leases = new HashMap<>();
 
-  private final SortedSet<Timed> byEnd = new TreeSet<>(BY_END);
+  private final NavigableSet<Timed> byEnd = new TreeSet<>(BY_END);
   private final SortedSet<Timed> byNote = new TreeSet<>(BY_NOTE);
   private boolean hasLeader;
   private long leader;
@@ -169,6 +170,19 @@ public final class LeaseClock {
         break;
       }
       expired.addLeases(time(timed, 0));
+    }
+    return expired.build();
+  }
+
+  /** Leases whose time is up, the most recently expired first. */
+  synchronized LeaseTimes expiredLast(int max) {
+    Timed limit = new Timed();
+    limit.lease = Lease.granted(Long.MAX_VALUE, 1, 0);
+    limit.endNanos = now();
+    LeaseTimes.Builder expired = LeaseTimes.newBuilder();
+    Iterator<Timed> leases = byEnd.headSet(limit, true).descendingIterator();
+    while (leases.hasNext() && expired.getLeasesCount() < max) {
+      expired.addLeases(time(leases.next(), 0));
     }
     return expired.build();
   }
