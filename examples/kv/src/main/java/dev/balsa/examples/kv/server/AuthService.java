@@ -57,43 +57,33 @@ import dev.balsa.examples.kv.proto.RoleOfUser;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
 /**
  * Users, their roles, and tokens for who knows a password.
  *
  * <p><b>Threads.</b> Called by event loops. Passwords, which take long to hash, are the business of
- * a thread of their own: strangers who guess hold up nobody but those who log in.
+ * threads of their own: strangers who guess hold up nobody but those who log in.
  */
 final class AuthService extends AuthGrpc.AuthImplBase {
   private final ServiceContext context;
   private final TokenIssue tokens;
   private final Logins logins = new Logins();
-  private final Executor passwords;
+  private final PasswordQueue passwords;
 
   /**
    * The service of a member.
    *
-   * @param passwords does what takes long, one after the other; bounded
+   * @param passwords hashes passwords; see {@link PasswordQueue#threads}
    */
   AuthService(ServiceContext context, TokenIssue tokens, Executor passwords) {
     this.context = context;
     this.tokens = tokens;
-    this.passwords = passwords;
+    this.passwords = new PasswordQueue(passwords);
   }
 
   private ResponseHeader header() {
     return context.header(context.machine().state().revision());
-  }
-
-  /** Runs what hashes a password, in the name of who calls. */
-  private void withPasswords(StreamObserver<?> client, Runnable task) {
-    try {
-      passwords.execute(Context.current().wrap(task));
-    } catch (RejectedExecutionException e) {
-      fail(client, KvError.TOO_MANY_REQUESTS);
-    }
   }
 
   // ---------------------------------------------------------------- who calls
@@ -101,6 +91,7 @@ final class AuthService extends AuthGrpc.AuthImplBase {
   @Override
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> client) {
+    Context call = Context.current();
     context.whenFresh(
         client,
         () -> {
@@ -111,13 +102,15 @@ final class AuthService extends AuthGrpc.AuthImplBase {
           } else if (logins.isKnown(user, request.getPassword())) {
             welcome(user, client);
           } else {
-            withPasswords(client, () -> check(user, request.getPassword(), client));
+            passwords.submit(
+                call, request, client, () -> check(user, request.getPassword(), client));
           }
         });
   }
 
   private void check(Account user, String password, StreamObserver<AuthenticateResponse> client) {
-    if (logins.isRight(user, password)) {
+    // An equal login may have been checked while this one waited.
+    if (logins.isKnown(user, password) || logins.isRight(user, password)) {
       welcome(user, client);
     } else {
       fail(client, KvError.WRONG_PASSWORD);
@@ -272,7 +265,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       fail(client, KvError.HASHED_PASSWORD);
       return;
     }
-    withPasswords(
+    passwords.submit(
+        Context.current(),
+        request,
         client,
         () ->
             change(
@@ -305,7 +300,9 @@ final class AuthService extends AuthGrpc.AuthImplBase {
       fail(client, KvError.HASHED_PASSWORD);
       return;
     }
-    withPasswords(
+    passwords.submit(
+        Context.current(),
+        request,
         client,
         () ->
             change(
