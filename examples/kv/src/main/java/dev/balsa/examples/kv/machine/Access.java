@@ -110,10 +110,19 @@ public final class Access {
   }
 
   /** Makes sure that all keys of a lease may be written: they go with it. */
-  void checkLease(long id, Leases leases) throws RequestException {
+  public void checkLease(long id, Leases leases) throws RequestException {
     if (!isFull()) {
       for (byte[] key : leases.keys(id)) {
         checkWrite(KeyRange.single(key), false);
+      }
+    }
+  }
+
+  /** Makes sure that all keys of a lease may be read. */
+  public void checkReadLease(long id, Leases leases) throws RequestException {
+    if (!isFull()) {
+      for (byte[] key : leases.keys(id)) {
+        checkRead(KeyRange.single(key));
       }
     }
   }

@@ -17,6 +17,12 @@ import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -107,7 +113,7 @@ public final class Probe {
         return null;
       } catch (StatusRuntimeException e) {
         // Asked for a name only once the read would have worked.
-        if (KvError.USER_EMPTY.status().getDescription().equals(e.getStatus().getDescription())) {
+        if (needsUser(e)) {
           return null;
         }
         if (System.nanoTime() - deadlineNanos >= 0) {
@@ -126,11 +132,11 @@ public final class Probe {
 
   private static Map<Integer, String> status(Map<Integer, String> targets)
       throws InterruptedException {
-    return askAll(targets, Probe::statusLine);
+    return askAll(targets, (number, channel) -> statusLine(number, targets.get(number), channel));
   }
 
   /** Null from a member that does not answer. */
-  private static String statusLine(int number, ManagedChannel channel) {
+  private static String statusLine(int number, String target, ManagedChannel channel) {
     try {
       StatusResponse status =
           MaintenanceGrpc.newBlockingStub(channel)
@@ -143,8 +149,46 @@ public final class Probe {
       return "%d %s %d %d"
           .formatted(number, role, status.getRaftTerm(), status.getHeader().getRevision());
     } catch (StatusRuntimeException e) {
+      return needsUser(e) ? statusLineFromMetrics(number, target) : null;
+    }
+  }
+
+  private static boolean needsUser(StatusRuntimeException e) {
+    return KvError.USER_EMPTY.status().getDescription().equals(e.getStatus().getDescription());
+  }
+
+  /** With authentication enabled, Status needs a user and the metrics do not. */
+  private static String statusLineFromMetrics(int number, String target) {
+    String text;
+    try {
+      URLConnection connection =
+          URI.create("http://" + target + "/metrics").toURL().openConnection(Proxy.NO_PROXY);
+      connection.setConnectTimeout((int) ANSWER.toMillis());
+      connection.setReadTimeout((int) ANSWER.toMillis());
+      try (InputStream in = connection.getInputStream()) {
+        text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
+      }
+    } catch (IOException e) {
       return null;
     }
+    String role =
+        gauge(text, "etcd_server_is_learner") == 1
+            ? "learner"
+            : gauge(text, "etcd_server_is_leader") == 1 ? "leader" : "follower";
+    return "%d %s %d %d"
+        .formatted(
+            number,
+            role,
+            gauge(text, "balsa_raft_term"),
+            gauge(text, "etcd_debugging_mvcc_current_revision"));
+  }
+
+  private static long gauge(String metrics, String name) {
+    return metrics
+        .lines()
+        .filter(line -> line.startsWith(name + " "))
+        .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length())))
+        .sum();
   }
 
   private static int add(String url, Map<Integer, String> targets) {

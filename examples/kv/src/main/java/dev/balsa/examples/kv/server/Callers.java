@@ -12,6 +12,7 @@ import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -60,6 +61,7 @@ final class Callers {
   private final Supplier<Accounts> accounts;
   private final LongSupplier wallClock;
   private final long tokenMillis;
+  private final boolean isCommonNameUser;
 
   /**
    * Tells callers apart.
@@ -69,6 +71,16 @@ final class Callers {
    * @param tokenLife how long a token is good; zero for as long as its user's password
    */
   Callers(Supplier<Accounts> accounts, LongSupplier wallClock, Duration tokenLife) {
+    this(accounts, wallClock, tokenLife, true);
+  }
+
+  /** The same; if not {@code isCommonNameUser}, only a token authenticates a user. */
+  Callers(
+      Supplier<Accounts> accounts,
+      LongSupplier wallClock,
+      Duration tokenLife,
+      boolean isCommonNameUser) {
+    this.isCommonNameUser = isCommonNameUser;
     this.accounts = accounts;
     this.wallClock = wallClock;
     this.tokenMillis = tokenLife.toMillis();
@@ -82,7 +94,7 @@ final class Callers {
     }
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
     // The certificate of a member that passes a call on says nothing of who has made it.
-    if (session == null || headers.containsKey(LeaderCalls.PASSED_ON)) {
+    if (session == null || !isCommonNameUser || headers.containsKey(LeaderCalls.PASSED_ON)) {
       return context;
     }
     return context.withValue(CREDENTIALS, new Credentials(null, session));
@@ -156,6 +168,20 @@ final class Callers {
   Access access(Context context) throws RequestException {
     Caller caller = of(context);
     return Access.of(accounts.get(), caller);
+  }
+
+  /**
+   * Whether the call under way is by any user, or needs none; if not, fails the client. Needs no
+   * leader.
+   */
+  boolean admits(StreamObserver<?> client) {
+    try {
+      access(Context.current());
+      return true;
+    } catch (RequestException e) {
+      ServiceContext.fail(client, e.error());
+      return false;
+    }
   }
 
   /** A new token for this user. */

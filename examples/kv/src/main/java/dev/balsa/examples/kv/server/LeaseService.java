@@ -6,6 +6,7 @@ import static dev.balsa.examples.kv.server.ServiceContext.fail;
 
 import dev.balsa.examples.kv.auth.Caller;
 import dev.balsa.examples.kv.lease.LeaseClock;
+import dev.balsa.examples.kv.machine.Access;
 import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KeyValues;
 import dev.balsa.examples.kv.machine.KvError;
@@ -24,6 +25,7 @@ import dev.balsa.examples.kv.proto.LeaseStatus;
 import dev.balsa.examples.kv.proto.LeaseTimeToLiveRequest;
 import dev.balsa.examples.kv.proto.LeaseTimeToLiveResponse;
 import dev.balsa.examples.kv.store.Lease;
+import dev.balsa.examples.kv.store.Leases;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
@@ -145,15 +147,23 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
   @Override
   public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
     context.withFreshAccess(
-        client,
-        anyUser -> {
-          LeaseLeasesResponse.Builder reply =
-              LeaseLeasesResponse.newBuilder()
-                  .setHeader(context.header(context.machine().state().revision()));
-          for (Lease lease : context.machine().leases().all()) {
-            reply.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
-          }
-          answer(client, reply.build());
-        });
+        client, access -> context.inBackground(client, () -> answerLeases(access, client)));
+  }
+
+  /** As in etcd, the caller needs read permission for every key of every lease. */
+  private void answerLeases(Access access, StreamObserver<LeaseLeasesResponse> client) {
+    Leases leases = context.machine().leases();
+    LeaseLeasesResponse.Builder reply =
+        LeaseLeasesResponse.newBuilder()
+            .setHeader(context.header(context.machine().state().revision()));
+    try {
+      for (Lease lease : leases.all()) {
+        access.checkReadLease(lease.id(), leases);
+        reply.addLeases(LeaseStatus.newBuilder().setID(lease.id()));
+      }
+      answer(client, reply.build());
+    } catch (RequestException e) {
+      fail(client, e.error());
+    }
   }
 }

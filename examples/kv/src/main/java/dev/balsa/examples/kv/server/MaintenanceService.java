@@ -39,6 +39,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
    */
   static final String API_VERSION = "3.5.21";
 
+  /** What an empty store counts as. Clients divide by the size, so it is never 0. */
+  private static final long EMPTY_STORE_BYTES = 4_096;
+
   private final ServiceContext context;
   private final SnapshotSender snapshots = new SnapshotSender();
 
@@ -54,8 +57,8 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         StatusResponse.newBuilder()
             .setHeader(context.header(state.revision()))
             .setVersion(API_VERSION)
-            .setDbSize(state.footprint())
-            .setDbSizeInUse(state.footprint())
+            .setDbSize(dbSize(state))
+            .setDbSizeInUse(dbSize(state))
             .setLeader(status.leader())
             .setRaftIndex(status.hardState().commit())
             .setRaftTerm(status.hardState().term())
@@ -66,6 +69,11 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     }
     context.alarms().forEach(alarm -> reply.addErrors(describe(alarm)));
     answer(client, reply.build());
+  }
+
+  /** The size of the store, as reported to clients and in metrics. */
+  static long dbSize(State state) {
+    return EMPTY_STORE_BYTES + state.footprint();
   }
 
   private static String describe(AlarmMember alarm) {
@@ -106,9 +114,16 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> client) {
     switch (request.getAction()) {
-      case GET -> context.whenFresh(client, () -> answer(client, alarms(request.getAlarm())));
+      case GET ->
+          context.withFreshAccess(client, anyUser -> answer(client, alarms(request.getAlarm())));
       case ACTIVATE, DEACTIVATE -> changeAlarm(request, client);
-      case UNRECOGNIZED -> answer(client, AlarmResponse.getDefaultInstance());
+      case UNRECOGNIZED ->
+          context.withFreshAccess(
+              client,
+              access -> {
+                access.checkFull();
+                answer(client, AlarmResponse.getDefaultInstance());
+              });
     }
   }
 

@@ -39,7 +39,7 @@ class KvDataCompatibilityIT {
   private static void fill(Cluster cluster, String name) {
     RootSession session = RootSession.open(cluster.client(1));
     session.fill(name + "-in-snapshot");
-    long applied = cluster.client(1).status().getRaftAppliedIndex();
+    long applied = session.appliedIndex();
     Await.that(
         "a snapshot",
         Cluster.SERVES,

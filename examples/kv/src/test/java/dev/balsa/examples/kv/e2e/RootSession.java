@@ -40,6 +40,7 @@ import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.proto.SnapshotResponse;
+import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -218,6 +219,12 @@ final class RootSession {
     }
     lines.sort(null);
     return lines;
+  }
+
+  long appliedIndex() {
+    return MaintenanceGrpc.newBlockingStub(channel)
+        .status(StatusRequest.getDefaultInstance())
+        .getRaftAppliedIndex();
   }
 
   /** The cluster id, this member's id and the member list. */

@@ -184,4 +184,12 @@ class MaintenanceTest {
     assertThatThrownBy(() -> AutoCompaction.parse("revision", "1h"))
         .isInstanceOf(IllegalArgumentException.class);
   }
+
+  /** Newer versions of etcdctl divide by it. */
+  @Test
+  void anEmptyStoreHasASize() {
+    var status = fixture.maintenance.status(StatusRequest.getDefaultInstance());
+    assertThat(status.getDbSize()).isEqualTo(4_096);
+    assertThat(status.getDbSizeInUse()).isEqualTo(4_096);
+  }
 }
