@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.backup;
 import dev.balsa.examples.kv.machine.Backup;
 import dev.balsa.examples.kv.server.Ending;
 import dev.balsa.examples.kv.server.InitialCluster;
+import dev.balsa.examples.kv.server.LiteralParser;
 import dev.balsa.examples.kv.server.MemberFlags;
 import dev.balsa.examples.kv.server.ServerCommand;
 import java.io.BufferedInputStream;
@@ -42,8 +43,7 @@ public final class SnapshotCommand implements Runnable {
 
   /** Runs the command; returns the exit status. */
   public static int run(String[] arguments, Function<String, String> environment) {
-    CommandLine parser = new CommandLine(new SnapshotCommand());
-    parser.setDefaultValueProvider(ServerCommand.environment(environment));
+    CommandLine parser = new LiteralParser(new SnapshotCommand(), environment);
     parser.setParameterExceptionHandler(
         (problem, words) -> {
           String name = problem.getCommandLine().getCommandSpec().qualifiedName();

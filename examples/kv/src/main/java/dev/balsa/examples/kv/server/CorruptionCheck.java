@@ -61,13 +61,15 @@ final class CorruptionCheck {
     this.restUntilNanos = nanos.getAsLong();
   }
 
-  /** Begins to answer, and, as the leader, to ask. */
+  /** Begins to answer, and, as the leader, to ask; never to ask if {@code pause} is zero. */
   void start(ServiceContext context, Timer timer, Duration pause) {
     synchronized (this) {
       this.context = context;
       hashNext();
     }
-    timer.every(pause.toMillis(), this::ask);
+    if (!pause.isZero()) {
+      timer.every(pause.toMillis(), this::ask);
+    }
   }
 
   /**

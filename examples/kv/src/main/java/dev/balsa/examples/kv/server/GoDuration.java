@@ -11,6 +11,11 @@ final class GoDuration {
 
   private GoDuration() {}
 
+  /** Whether it is a duration of zero, such as {@code 0} or {@code 0s}. */
+  static boolean isZero(String text) {
+    return text.matches("0|(?:0+(?:h|ms|m|s)){1,4}");
+  }
+
   /**
    * Reads a duration such as {@code 1h30m} or {@code 100ms}.
    *

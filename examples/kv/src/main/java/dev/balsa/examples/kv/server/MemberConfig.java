@@ -27,10 +27,11 @@ import java.util.List;
  * @param quotaBytes how large the store may grow
  * @param watchProgress how long a watch that wants to be told of progress hears nothing
  * @param autoCompaction how much of the past is kept
- * @param corruptionCheck how often members compare their states, at most
+ * @param corruptionCheck how often members compare their states, at most; zero for never
  * @param tokenLife how long the token is good that a user gets for a password; zero for as long as
  *     that is his password
  * @param snapshotBytes after how many bytes of entries a snapshot is taken
+ * @param catchupEntries how many entries below a snapshot stay in the log
  */
 public record MemberConfig(
     InitialCluster cluster,
@@ -51,8 +52,12 @@ public record MemberConfig(
     AutoCompaction autoCompaction,
     Duration corruptionCheck,
     Duration tokenLife,
-    long snapshotBytes) {
-  /** A configuration with the library's default for {@code snapshotBytes}. */
+    long snapshotBytes,
+    long catchupEntries) {
+  /**
+   * A configuration with the library's defaults for {@code snapshotBytes} and {@code
+   * catchupEntries}.
+   */
   public MemberConfig(
       InitialCluster cluster,
       Path dataDirectory,
@@ -91,7 +96,8 @@ public record MemberConfig(
         autoCompaction,
         corruptionCheck,
         tokenLife,
-        NodeOptions.DEFAULTS.snapshotEveryBytes());
+        NodeOptions.DEFAULTS.snapshotEveryBytes(),
+        NodeOptions.DEFAULTS.trailingEntries());
   }
 
   /** How many bytes of entries stay in the log below a snapshot. */

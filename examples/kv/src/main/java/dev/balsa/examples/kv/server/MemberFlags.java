@@ -72,19 +72,27 @@ public final class MemberFlags {
    * @throws ParameterException if the flags contradict each other
    */
   public InitialCluster cluster(List<String> defaultUrls) {
-    String text = initialCluster;
-    if (text == null) {
-      List<String> own = initialAdvertisePeerUrls == null ? defaultUrls : initialAdvertisePeerUrls;
-      text = name + "=" + String.join("," + name + "=", own);
+    if (name.isBlank()) {
+      throw wrong("--name is empty");
+    }
+    if (initialAdvertisePeerUrls != null && initialAdvertisePeerUrls.isEmpty()) {
+      throw wrong("--initial-advertise-peer-urls names no URL");
     }
     SortedMap<String, List<String>> cluster = new TreeMap<>(Comparator.naturalOrder());
-    for (String member : text.strip().split(",")) {
+    if (initialCluster == null) {
+      List<String> own = initialAdvertisePeerUrls == null ? defaultUrls : initialAdvertisePeerUrls;
+      List<String> urls = own.stream().map(Url::tidy).toList();
+      urls.forEach(url -> checkPeerUrl("--initial-advertise-peer-urls", url));
+      cluster.put(name, urls);
+    }
+    for (String member :
+        initialCluster == null ? new String[0] : initialCluster.strip().split(",")) {
       int at = member.indexOf('=');
       if (at <= 0) {
         throw wrong("--initial-cluster: '" + member + "' is not of the form NAME=URL");
       }
       String url = Url.tidy(member.substring(at + 1));
-      checkPeerUrl(url);
+      checkPeerUrl("--initial-cluster", url);
       String each = member.substring(0, at).strip();
       cluster
           .computeIfAbsent(each.equals(name.strip()) ? name : each, any -> new ArrayList<>())
@@ -117,12 +125,12 @@ public final class MemberFlags {
     return result;
   }
 
-  private void checkPeerUrl(String url) {
+  private void checkPeerUrl(String flag, String url) {
     boolean isWildcard;
     try {
       isWildcard = Url.parse(url).isWildcard();
     } catch (IllegalArgumentException e) {
-      throw wrong("--initial-cluster: " + e.getMessage());
+      throw wrong(flag + ": " + e.getMessage());
     }
     if (isWildcard && isNew()) {
       // The transport would refuse it too, but only when the data directory has been made.

@@ -6,15 +6,17 @@ import dev.balsa.examples.kv.tls.TlsFlags;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.wal.WalConfig;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -35,7 +37,9 @@ import picocli.CommandLine.TypeConversionException;
     footer = {
       "",
       "Each flag may also be given in the environment: --data-dir as ETCD_DATA_DIR. A flag on the"
-          + " command line comes first.",
+          + " command line comes first. Another ETCD_* variable is logged and ignored;"
+          + " if that would affect security, durability or which data is used,"
+          + " the member does not start.",
       "",
       "A single member:      balsa-kv",
       "One of three members: balsa-kv --name a --listen-peer-urls http://127.0.0.1:2380 \\",
@@ -55,10 +59,13 @@ public final class ServerCommand implements Callable<MemberConfig> {
 
   private static final String DEFAULT_CLIENT_URL = "http://localhost:2379";
   private static final long MAX_DEFAULT_QUOTA_BYTES = 2L << 30;
+  private static final String DEFAULT_WATCH_PROGRESS = "1m";
   private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   /** Clocks in nanoseconds reach some hundred times as far. */
   private static final Duration MAX_INTERVAL = Duration.ofDays(365);
+
+  private Function<String, String> environment = variable -> null;
 
   @Spec private CommandSpec spec;
 
@@ -138,6 +145,14 @@ public final class ServerCommand implements Callable<MemberConfig> {
   private long snapshotMib = NodeOptions.DEFAULTS.snapshotEveryBytes() >> 20;
 
   @Option(
+      names = {"--snapshot-catchup-entries", "--experimental-snapshot-catchup-entries"},
+      paramLabel = "N",
+      description =
+          "how many entries below a snapshot stay in the log; a member that lags further receives"
+              + " the snapshot (default: ${DEFAULT-VALUE})")
+  private long catchupEntries = NodeOptions.DEFAULTS.trailingEntries();
+
+  @Option(
       names = "--wal-segment-mib",
       paramLabel = "MIB",
       description =
@@ -177,7 +192,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
       paramLabel = "DURATION",
       // After a member's death a watch goes on elsewhere from what it was told last. Kubernetes
       // compacts each five minutes.
-      defaultValue = "1m",
+      defaultValue = DEFAULT_WATCH_PROGRESS,
       description =
           "how long a watch that asks for it hears nothing before it is told of progress; at least"
               + " 100ms, and shorter than what compactions leave of the past (default:"
@@ -190,7 +205,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
       defaultValue = "10s",
       description =
           "how often members compare their states, if something was written; one that differs from"
-              + " a majority stops; at least 100ms (default: ${DEFAULT-VALUE})")
+              + " a majority stops; at least 100ms, or 0 for never (default: ${DEFAULT-VALUE})")
   private String corruptionCheck;
 
   @Option(
@@ -220,15 +235,16 @@ public final class ServerCommand implements Callable<MemberConfig> {
 
   /** A parser for this command; flags that are not given are looked up in {@code environment}. */
   public static CommandLine parser(Function<String, String> environment) {
-    CommandLine parser = new CommandLine(new ServerCommand());
+    ServerCommand command = new ServerCommand();
+    command.environment = environment;
+    CommandLine parser = new LiteralParser(command, environment);
     parser.registerConverter(long.class, ServerCommand::wholeNumber);
-    parser.setDefaultValueProvider(environment(environment));
     return parser;
   }
 
   /** Looks flags that are not given up in this environment. */
   public static IDefaultValueProvider environment(Function<String, String> environment) {
-    return new EnvironmentDefaults(environment);
+    return LiteralParser.defaults(environment);
   }
 
   private static long wholeNumber(String text) {
@@ -247,7 +263,44 @@ public final class ServerCommand implements Callable<MemberConfig> {
   /** Checks the flags against each other and makes a configuration of them. */
   @Override
   public MemberConfig call() {
+    List<String> refusals = UnsupportedVariables.refusals(environment);
+    if (!refusals.isEmpty()) {
+      throw wrong(String.join("\n", refusals));
+    }
+    try {
+      return configuration();
+    } catch (ParameterException e) {
+      throw spec.commandLine() instanceof LiteralParser parser ? parser.namingVariables(e) : e;
+    }
+  }
+
+  /** What to log about the {@code ETCD_*} variables among these that have no effect. */
+  public List<String> warnings(Map<String, String> variables) {
+    Set<String> read = new HashSet<>();
+    List<String> warnings = new ArrayList<>();
+    for (OptionSpec option : spec.options()) {
+      for (String variable : LiteralParser.variables(option)) {
+        read.add(variable);
+        String value = variables.getOrDefault(variable, "");
+        if (!value.isEmpty()
+            && spec.commandLine().getParseResult().hasMatchedOption(option)
+            && !option.originalStringValues().contains(value)) {
+          warnings.add(variable + " is overridden by " + option.longestName());
+        }
+      }
+    }
+    warnings.addAll(UnsupportedVariables.warnings(variables, read));
+    return warnings;
+  }
+
+  private MemberConfig configuration() {
     checkNumbers();
+    if (listenClientUrls.isEmpty()) {
+      throw wrong("--listen-client-urls names no URL");
+    }
+    if (advertiseClientUrls != null && advertiseClientUrls.isEmpty()) {
+      throw wrong("--advertise-client-urls names no URL");
+    }
     checkOneOf("--log-level", logLevel, List.of("debug", "info", "warn", "error"));
     checkOneOf("--initial-cluster-state", initialClusterState, List.of("new", "existing"));
     listenClientUrls.forEach(url -> checkUrl("--listen-client-urls", url));
@@ -283,11 +336,16 @@ public final class ServerCommand implements Callable<MemberConfig> {
         snapshotCount,
         (int) segmentMib << 20,
         quota(),
-        interval("--experimental-watch-progress-notify-interval", watchProgress),
+        interval(
+            "--experimental-watch-progress-notify-interval",
+            GoDuration.isZero(watchProgress) ? DEFAULT_WATCH_PROGRESS : watchProgress),
         autoCompaction(),
-        interval("--experimental-corrupt-check-time", corruptionCheck),
+        GoDuration.isZero(corruptionCheck)
+            ? Duration.ZERO
+            : interval("--experimental-corrupt-check-time", corruptionCheck),
         Duration.ofSeconds(tokenSeconds),
-        snapshotMib << 20);
+        snapshotMib << 20,
+        catchupEntries);
   }
 
   /**
@@ -378,6 +436,9 @@ public final class ServerCommand implements Callable<MemberConfig> {
     if (snapshotMib < 1 || snapshotMib > 1 << 20) {
       throw wrong("--snapshot-mib is from 1 to 1048576, not " + snapshotMib);
     }
+    if (catchupEntries < 0) {
+      throw wrong("--snapshot-catchup-entries is 0 or more, not " + catchupEntries);
+    }
     if (segmentMib < 1 || segmentMib > 1024) {
       throw wrong("--wal-segment-mib is from 1 to 1024, not " + segmentMib);
     }
@@ -413,23 +474,6 @@ public final class ServerCommand implements Callable<MemberConfig> {
 
   private ParameterException wrong(String message) {
     return new ParameterException(spec.commandLine(), message);
-  }
-
-  /** Looks up flags in the environment, then falls back to their own defaults. */
-  private record EnvironmentDefaults(Function<String, String> environment)
-      implements IDefaultValueProvider {
-    @Override
-    public String defaultValue(ArgSpec argument) {
-      if (!(argument instanceof OptionSpec option) || option.usageHelp() || option.versionHelp()) {
-        return null;
-      }
-      String value = environment.apply(variable(option.longestName()));
-      return value == null || value.isEmpty() ? null : value;
-    }
-
-    private static String variable(String flag) {
-      return "ETCD_" + flag.substring(2).toUpperCase(Locale.ROOT).replace('-', '_');
-    }
   }
 
   /** Prints the versions of this project and of the API. */

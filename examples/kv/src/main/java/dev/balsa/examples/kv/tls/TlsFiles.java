@@ -11,14 +11,23 @@ import java.nio.file.Path;
  * @param certificate who this member is
  * @param key the certificate's private key
  * @param authorities whom to believe; null for those that the JVM believes
+ * @param revocations certificate revocation lists; null for none
  */
-public record TlsFiles(Path certificate, Path key, Path authorities) {
+public record TlsFiles(Path certificate, Path key, Path authorities, Path revocations) {
+  /** Without revocation lists. */
+  public TlsFiles(Path certificate, Path key, Path authorities) {
+    this(certificate, key, authorities, null);
+  }
+
   /**
    * Reads them, now and when they change.
    *
    * @throws IOException naming the file that cannot be used
    */
   public Certificates open() throws IOException {
+    if (revocations != null) {
+      throw new IOException("--client-crl-file and --peer-crl-file are not supported");
+    }
     return Certificates.of(certificate, key, authorities);
   }
 }

@@ -34,8 +34,14 @@ public final class TlsFlags {
       names = "--client-cert-auth",
       description =
           "clients need a certificate; by an authority that the JVM believes, unless there is"
-              + " --trusted-ca-file")
-  private boolean areClientsToProveThemselves;
+              + " --trusted-ca-file. With =false, a certificate authenticates no user")
+  private Boolean clientCertAuth;
+
+  @Option(
+      names = "--client-crl-file",
+      paramLabel = "FILE",
+      description = "refuse clients whose certificate is on this revocation list (PEM or DER)")
+  private Path revocations;
 
   @Option(
       names = "--peer-cert-file",
@@ -59,6 +65,12 @@ public final class TlsFlags {
       description = "taken for etcd's sake: with TLS, members always need a certificate")
   private boolean arePeersToProveThemselves;
 
+  @Option(
+      names = "--peer-crl-file",
+      paramLabel = "FILE",
+      description = "refuse members whose certificate is on this revocation list (PEM or DER)")
+  private Path peerRevocations;
+
   /**
    * Checks the flags against the URLs.
    *
@@ -67,6 +79,7 @@ public final class TlsFlags {
    * @throws ParameterException if they contradict each other
    */
   public TlsConfig check(boolean isForClients, boolean isForPeers) {
+    boolean areClientsToProveThemselves = Boolean.TRUE.equals(clientCertAuth);
     if (isForClients && (certificate == null || key == null)) {
       throw wrong(
           "to listen for clients on an https:// URL takes a certificate: give --cert-file and"
@@ -91,10 +104,24 @@ public final class TlsFlags {
           "--peer-cert-file, --peer-key-file and --peer-trusted-ca-file are for an https:// URL in"
               + " --listen-peer-urls");
     }
+    if (revocations != null && !areClientsToProveThemselves && authorities == null) {
+      throw wrong(
+          "--client-crl-file has no effect unless clients need a certificate: listen on https://"
+              + " URLs and give --trusted-ca-file");
+    }
+    if (!isForPeers && (arePeersToProveThemselves || peerRevocations != null)) {
+      throw wrong(
+          (arePeersToProveThemselves ? "--peer-client-cert-auth" : "--peer-crl-file")
+              + " needs an https:// URL in --listen-peer-urls; without TLS, members are not"
+              + " authenticated");
+    }
     return new TlsConfig(
-        isForClients ? new TlsFiles(certificate, key, authorities) : null,
+        isForClients ? new TlsFiles(certificate, key, authorities, revocations) : null,
         areClientsToProveThemselves || authorities != null,
-        isForPeers ? new TlsFiles(peerCertificate, peerKey, peerAuthorities) : null);
+        isForPeers
+            ? new TlsFiles(peerCertificate, peerKey, peerAuthorities, peerRevocations)
+            : null,
+        !Boolean.FALSE.equals(clientCertAuth));
   }
 
   private ParameterException wrong(String message) {
