@@ -40,6 +40,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
   private final ReadyWork<R> work;
   private final SelfWatch self;
   private final GroupEventLog events;
+  private final GroupAccess access;
   private final FoundingLevel foundingLevel;
   private final RequestGate requestGate;
   private final RequestGate messageGate;
@@ -81,6 +82,7 @@ final class GroupLoop<R> extends TickWheel.Timer {
     this.work = new ReadyWork<>(parts, this, raw, applier);
     this.self = self;
     this.events = new GroupEventLog(status);
+    this.access = new GroupAccess(() -> status, parts.options.checkQuorum());
     this.foundingLevel = new FoundingLevel(parts, raw, status);
     this.requestGate =
         new RequestGate(parts.gate, parts.options.inboxCapacity(), parts.options.inboxBytes());
@@ -153,6 +155,10 @@ final class GroupLoop<R> extends TickWheel.Timer {
   /** Whether this member knows that it has been removed from the group. */
   boolean isRemoved() {
     return self.isRemoved();
+  }
+
+  GroupAccess access() {
+    return access;
   }
 
   GroupEventLog events() {

@@ -180,6 +180,23 @@ final class PeerDirectory {
     return strangers.contains(id);
   }
 
+  /** Whether a configuration names this peer, or a group would listen to it. For any thread. */
+  boolean mayConnect(long id) {
+    if (addresses.containsKey(id)) {
+      return true;
+    }
+    boolean isRefused = false;
+    for (GroupLoop<?> group : parts.groups.all()) {
+      if (!group.isOut()) {
+        if (group.access().mayConnect(id)) {
+          return true;
+        }
+        isRefused = true;
+      }
+    }
+    return !isRefused;
+  }
+
   /** A stranger has sent something, and is to be answered. */
   synchronized void onStranger(long id) {
     strangers.onHeard(id, parts.clock.nanoTime());
@@ -194,6 +211,7 @@ final class PeerDirectory {
 
   private synchronized void forgetSilentStrangers(long now) {
     strangers.forgetSilent(now);
+    strangers.disconnectUnless(this::mayConnect);
   }
 
   /** This configuration is in force in this group. */

@@ -14,6 +14,7 @@ import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +47,9 @@ final class PeerGate implements Transport.Listener {
 
   private final BootEpochs bootEpochs = new BootEpochs();
 
+  /** The last peer that was refused as a non-member; it dials again every second. */
+  private final AtomicLong lastNonMember = new AtomicLong();
+
   /** Whether another member of this cluster has connected since the start. */
   private volatile boolean hasCompany;
 
@@ -69,6 +73,9 @@ final class PeerGate implements Transport.Listener {
     }
     if (parts.peers.isStranger(message.from())) {
       parts.control.add(Task.of(() -> parts.peers.onStranger(message.from())));
+    }
+    if (!at.access().admits(message)) {
+      return;
     }
     PeerMessage taken = new PeerMessage(at, message);
     if (at.messageGate().maybeEnter(taken.bytes)) {
@@ -100,6 +107,13 @@ final class PeerGate implements Transport.Listener {
   @Override
   public String addressOf(long id) {
     return parts.peers.addressOf(id);
+  }
+
+  @Override
+  public boolean mayFetchSnapshot(long group, MemberId peer) {
+    GroupLoop<?> at = parts.groups.find(group);
+    // A failed group no longer learns who is removed.
+    return at != null && !at.health().hasFailed() && at.access().mayFetchSnapshot(peer);
   }
 
   @Override
@@ -163,6 +177,13 @@ final class PeerGate implements Transport.Listener {
           handshake.featureLevel(),
           required);
       return RefusedHandshake.of(HandshakeRefusal.NO_COMMON_VERSION);
+    }
+    // A joiner has no address yet. It may wait here, since the leader uses its handshake.
+    if (!handshake.address().isEmpty() && !parts.peers.mayConnect(from.id())) {
+      if (lastNonMember.getAndSet(from.id()) != from.id()) {
+        LOG.info("refused member {}: it was removed, or has not been added yet", from);
+      }
+      return RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED);
     }
     hasCompany = true;
     parts.control.add(Task.of(() -> parts.peers.onConnected(from.id(), handshake.address())));
@@ -258,7 +279,8 @@ final class PeerGate implements Transport.Listener {
               + REMEDY;
       case NOT_FOR_ME -> "another member listens at its address; check the addresses";
       case NO_COMMON_VERSION -> "the two speak no common version; upgrade the older one first";
-      case NOT_ALLOWED -> "it may not connect there; check the certificates";
+      case NOT_ALLOWED ->
+          "it may not connect there; check the certificates, and that it has not been removed";
       case OLDER_COPY ->
           (refused.seenBootEpoch() > parts.identity.bootEpoch()
                   ? "this directory is an older copy: it was started "

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /**
  * Members of this cluster that no configuration known here names. To one that was away while others
@@ -117,6 +118,20 @@ final class Strangers {
     }
     silent.forEach(this::forget);
     publish();
+  }
+
+  /**
+   * Disconnects those who were let in while this node had no leader and have turned out to be no
+   * members. Joiners, which have no address, stay.
+   */
+  void disconnectUnless(LongPredicate mayConnect) {
+    for (long id : ids) {
+      if (!strangers.get(id).address.isEmpty() && !mayConnect.test(id)) {
+        strangers.remove(id);
+        transport.removePeer(id);
+        publish();
+      }
+    }
   }
 
   private void forget(long id) {

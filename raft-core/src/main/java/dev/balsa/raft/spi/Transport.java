@@ -268,6 +268,15 @@ public interface Transport extends AutoCloseable {
       return Handshake.UNKNOWN_FEATURE_LEVEL;
     }
 
+    /**
+     * Whether this peer may read the group's snapshots now. A transport that knows who is fetching
+     * asks before {@link #openSnapshot} and again during the transfer, and ends it on false. The
+     * default allows every peer.
+     */
+    default boolean mayFetchSnapshot(long group, MemberId peer) {
+      return true;
+    }
+
     /** A peer fetches a snapshot: opens it, or returns null if it is gone. */
     SnapshotStore.Source openSnapshot(long group, EntryId snapshot) throws IOException;
   }

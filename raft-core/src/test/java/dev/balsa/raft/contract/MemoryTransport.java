@@ -258,6 +258,9 @@ public final class MemoryTransport implements Transport {
         unanswered.put(request.group(), receiver);
         return;
       }
+      if (!there.listener.mayFetchSnapshot(request.group(), self.member())) {
+        throw new IOException("not a member of group " + request.group());
+      }
       try (SnapshotStore.Source source =
           there.listener.openSnapshot(request.group(), request.snapshot())) {
         if (source == null) {

@@ -8,6 +8,7 @@ import dev.balsa.raft.spi.Transport.Handshake;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -132,7 +133,13 @@ final class Acceptor extends ByteToMessageDecoder {
       return;
     }
     Handshake handshake = Handshakes.handshake(hello);
-    String mistake = version == 0 ? null : mistakenIdentity(ctx, handshake);
+    // Read once: the connection remembers whether its certificate was checked against an address.
+    String known = wiring.listener().addressOf(handshake.from().id());
+    String address = known.isEmpty() ? handshake.address() : known;
+    String mistake = version == 0 ? null : mistakenIdentity(wiring, ctx.channel(), address);
+    if (mistake == null && purpose == Handshakes.PURPOSE_CALL && known.isEmpty()) {
+      mistake = "only members may make calls";
+    }
     RefusedHandshake refusal =
         mistake == null ? refusal(handshake) : RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED);
     if (refusal != null) {
@@ -144,7 +151,8 @@ final class Acceptor extends ByteToMessageDecoder {
       return;
     }
     switch (purpose) {
-      case Handshakes.PURPOSE_MESSAGES -> acceptMessages(ctx, handshake);
+      case Handshakes.PURPOSE_MESSAGES -> acceptMessages(ctx, handshake, !address.isEmpty());
+      case Handshakes.PURPOSE_CALL -> acceptCall(ctx, handshake);
       case Handshakes.PURPOSE_SNAPSHOT ->
           accept(
               ctx,
@@ -175,14 +183,12 @@ final class Acceptor extends ByteToMessageDecoder {
    * <p>Of one that has been added a moment ago we may not know yet; it is found where it says. One
    * that is no member yet is found nowhere, and is believed for its certificate alone.
    */
-  private String mistakenIdentity(ChannelHandlerContext ctx, Handshake handshake) {
-    String known = wiring.listener().addressOf(handshake.from().id());
-    String address = known.isEmpty() ? handshake.address() : known;
+  static String mistakenIdentity(Wiring wiring, Channel channel, String address) {
     if (wiring.tls() == null || address.isEmpty()) {
       return null;
     }
     try {
-      if (PeerTls.isFor(ctx.channel(), Address.parse(address).host())) {
+      if (PeerTls.isFor(channel, Address.parse(address).host())) {
         return null;
       }
     } catch (IllegalArgumentException e) {
@@ -210,8 +216,18 @@ final class Acceptor extends ByteToMessageDecoder {
     wiring.warnings().log(LimitedLog.Kind.REFUSED, LimitedLog.peer(remote), what, cause);
   }
 
-  private void acceptMessages(ChannelHandlerContext ctx, Handshake handshake) {
-    IncomingMessages messages = new IncomingMessages(wiring, ctx.channel(), handshake);
+  private void acceptCall(ChannelHandlerContext ctx, Handshake handshake) {
+    PeerCall.Handler handler = incoming.callHandler;
+    if (handler == null) {
+      ctx.writeAndFlush(Handshakes.tryLater(ctx.alloc(), wiring.self()))
+          .addListener(ChannelFutureListener.CLOSE);
+    } else {
+      accept(ctx, PeerCall.MAX_BYTES, new IncomingCall(wiring, handshake.from(), handler));
+    }
+  }
+
+  private void acceptMessages(ChannelHandlerContext ctx, Handshake handshake, boolean isVerified) {
+    IncomingMessages messages = new IncomingMessages(wiring, ctx.channel(), handshake, isVerified);
     Future<?> oldEnded = incoming.replace(handshake.from().id(), messages);
     if (oldEnded == null) {
       acceptMessages(ctx, messages);

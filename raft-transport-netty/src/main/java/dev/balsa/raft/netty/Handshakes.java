@@ -30,6 +30,9 @@ final class Handshakes {
   /** To be told of the cluster, by one that belongs to none yet. */
   static final int PURPOSE_QUESTION = 3;
 
+  /** One request and its reply: a {@link PeerCall}. */
+  static final int PURPOSE_CALL = 4;
+
   /** How long an answer may be: it names as many members as there can be. */
   static final int MAX_ANSWER_BYTES = 1 << 20;
 
@@ -108,7 +111,8 @@ final class Handshakes {
   /** The answer to a question. */
   static ByteBuf introduction(
       ByteBufAllocator allocator, LogIdentity self, int version, Map<Long, String> addresses) {
-    Wire.HelloReply.Builder reply = reply(self).setVersion(version);
+    // Anyone with a certificate may ask, so it holds only what joining needs.
+    Wire.HelloReply.Builder reply = reply(self).clearIncarnation().setVersion(version);
     addresses.forEach(
         (id, address) ->
             reply.addPeers(Wire.PeerAddress.newBuilder().setId(id).setAddress(address)));
@@ -130,6 +134,11 @@ final class Handshakes {
             .setSeenBootMark(refused.seenBootMark())
             .build()
             .toByteArray());
+  }
+
+  /** The answer to a peer that cannot be served at this moment. */
+  static ByteBuf tryLater(ByteBufAllocator allocator, LogIdentity self) {
+    return frame(allocator, reply(self).setRefusal(TRY_LATER).build().toByteArray());
   }
 
   private static Wire.HelloReply.Builder reply(LogIdentity self) {
@@ -235,6 +244,6 @@ final class Handshakes {
     if (refusal != null) {
       return refusal.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
-    return code == TRY_LATER ? "too many connections" : "code " + Integer.toUnsignedString(code);
+    return code == TRY_LATER ? "busy, or still starting" : "code " + Integer.toUnsignedString(code);
   }
 }

@@ -27,6 +27,9 @@ final class Incoming {
   private final Map<TransferKey, Channel> transfers = new HashMap<>();
   private int open;
 
+  /** Null as long as the application serves no calls. */
+  volatile PeerCall.Handler callHandler;
+
   /**
    * Nothing is connected yet.
    *
@@ -75,6 +78,12 @@ final class Incoming {
     halfOpen.remove(channel);
     byPeer.values().removeIf(each -> each.channel() == channel);
     transfers.values().removeIf(each -> each == channel);
+  }
+
+  /** Whether this peer is connected and runs a release without feature levels, and so calls. */
+  synchronized boolean lacksCalls(long peer) {
+    IncomingMessages connection = byPeer.get(peer);
+    return connection != null && connection.featureLevel() == 0;
   }
 
   synchronized void handshakeDone(Channel channel) {

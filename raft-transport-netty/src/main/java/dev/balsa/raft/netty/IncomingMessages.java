@@ -29,7 +29,11 @@ final class IncomingMessages extends ChannelInboundHandlerAdapter {
   /** Whether nothing of this connection may be delivered any more. */
   private volatile boolean retired;
 
-  IncomingMessages(Wiring wiring, Channel channel, Handshake peer) {
+  /** Whether the peer's certificate has been checked against an address; a joiner has none. */
+  private boolean isVerified;
+
+  IncomingMessages(Wiring wiring, Channel channel, Handshake peer, boolean isVerified) {
+    this.isVerified = isVerified;
     this.wiring = wiring;
     this.channel = channel;
     this.peer = peer;
@@ -37,6 +41,10 @@ final class IncomingMessages extends ChannelInboundHandlerAdapter {
 
   Channel channel() {
     return channel;
+  }
+
+  int featureLevel() {
+    return peer.featureLevel();
   }
 
   /** Delivers nothing more, and closes. */
@@ -92,11 +100,24 @@ final class IncomingMessages extends ChannelInboundHandlerAdapter {
               + " to "
               + wiring.self().member());
     }
+    if (!isVerified) {
+      verify();
+    }
     try {
       wiring.listener().onMessage(envelope.group(), message);
     } catch (RuntimeException e) {
       LOG.error("the listener failed on a {} of member {}", message.type(), peer.from(), e);
     }
+  }
+
+  /** Otherwise any certificate could claim an unused id, and speak for the member that gets it. */
+  private void verify() throws MalformedMessageException {
+    String address = wiring.listener().addressOf(peer.from().id());
+    String mistake = Acceptor.mistakenIdentity(wiring, channel, address);
+    if (mistake != null) {
+      throw new MalformedMessageException(mistake);
+    }
+    isVerified = !address.isEmpty();
   }
 
   @Override

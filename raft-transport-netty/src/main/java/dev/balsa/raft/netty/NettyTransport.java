@@ -16,11 +16,13 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -66,6 +68,8 @@ public final class NettyTransport implements Transport {
   private final ConcurrentHashMap<Long, PeerLink> links = new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Long, SnapshotFetch> fetches = new ConcurrentHashMap<>();
   private final AtomicInteger fetchAttempts = new AtomicInteger();
+  private final Set<OutgoingCall> calls = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger callAttempts = new AtomicInteger();
 
   /** The values of {@code links}: what each flush runs through. */
   private volatile PeerLink[] linkArray = {};
@@ -410,6 +414,52 @@ public final class NettyTransport implements Transport {
   }
 
   /**
+   * Serves the {@linkplain #call calls} of other members from now on. Until then they end as not
+   * sent.
+   *
+   * @throws IllegalStateException if the transport has not started
+   */
+  public void serveCalls(PeerCall.Handler handler) {
+    Incoming accepted = incoming;
+    if (accepted == null) {
+      throw new IllegalStateException("the transport has not started; start the node first");
+    }
+    accepted.callHandler = handler;
+  }
+
+  /**
+   * Sends one request to a member's {@linkplain #serveCalls handler}, on a new connection with the
+   * usual handshake and TLS. Meant for rare operations. Does not block.
+   *
+   * @param timeout for connecting and the reply together
+   * @param outcome called on an event loop, or by this thread if nothing is dialled
+   * @throws IllegalArgumentException if the request exceeds {@link PeerCall#MAX_BYTES}
+   */
+  public void call(long peer, byte[] request, Duration timeout, PeerCall.Outcome outcome) {
+    if (request.length > PeerCall.MAX_BYTES) {
+      throw new IllegalArgumentException(
+          "a request of " + request.length + " bytes exceeds the limit of " + PeerCall.MAX_BYTES);
+    }
+    Incoming accepted = incoming;
+    if (accepted != null && accepted.lacksCalls(peer)) {
+      outcome.onUnsupported();
+      return;
+    }
+    PeerLink link = links.get(peer);
+    synchronized (this) {
+      if (!closed && link != null) {
+        OutgoingCall call = new OutgoingCall(wiring, peer, request.clone(), outcome);
+        calls.add(call);
+        call.start(
+            link.address(), callAttempts.getAndIncrement(), timeout, () -> calls.remove(call));
+        return;
+      }
+    }
+    String why = closed ? "the transport is closed" : "its address is not known";
+    outcome.onNotSent(new IOException("cannot call member " + MemberId.text(peer) + ": " + why));
+  }
+
+  /**
    * Closes the port and every connection; snapshots that are being fetched end with a failure. On
    * return no thread of the transport runs, unless called by one of them. Waits at most 5 s, and
    * logs a thread that is still running then.
@@ -446,6 +496,7 @@ public final class NettyTransport implements Transport {
   private void closeConnections(boolean mayWait, long deadline) {
     synchronized (this) {
       fetches.values().forEach(SnapshotFetch::abort);
+      calls.forEach(OutgoingCall::abort);
       links.values().forEach(PeerLink::close);
     }
     if (channels == null) {

@@ -23,6 +23,8 @@ final class SnapshotFrames {
 
   static final int UNREADABLE = 3;
 
+  static final int NOT_A_MEMBER = 4;
+
   /** Before the reply: the disk is still at work. */
   static final byte[] SIGN_OF_LIFE = {};
 
@@ -53,6 +55,7 @@ final class SnapshotFrames {
       case NO_SUCH_SNAPSHOT -> "it has no such snapshot any more";
       case TOO_MANY_TRANSFERS -> "it is sending as many snapshots as it may";
       case UNREADABLE -> "it cannot read its snapshot";
+      case NOT_A_MEMBER -> "this node is not a member of the group";
       default -> "code " + Integer.toUnsignedString(refusal);
     };
   }

@@ -58,6 +58,8 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
 
   // The event loop's.
   private Expected expected = Expected.REQUEST;
+  private long group;
+  private boolean isRequested;
   private Future<?> watchdog;
   private long lastProgressNanos;
   private long position;
@@ -99,6 +101,9 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   private void watch() {
+    if (isRequested && closeIfRemoved()) {
+      return;
+    }
     if (isAwaited && nanoTime() - lastProgressNanos < MAX_OPENING_NANOS) {
       // The first to ask for a snapshot has all of it verified, and would hang up meanwhile.
       send(SnapshotFrames.SIGN_OF_LIFE);
@@ -139,6 +144,14 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   private void request(Wire.SnapshotRequest request) {
     expected = Expected.NOTHING;
     EntryId id = new EntryId(request.getTerm(), request.getIndex());
+    group = request.getGroup();
+    if (!isMember()) {
+      wiring.counters().refusedConnections.increment();
+      logRefusal("refused a snapshot to member ");
+      refuse(SnapshotFrames.NOT_A_MEMBER);
+      return;
+    }
+    isRequested = true;
     if (!incoming.admitTransfer(peer.id(), request.getGroup(), channel)) {
       refuse(SnapshotFrames.TOO_MANY_TRANSFERS);
       return;
@@ -146,6 +159,29 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     reading = true;
     isAwaited = request.getHearsSignsOfLife();
     files.execute(() -> open(request.getGroup(), id));
+  }
+
+  /** The certificate is checked again, since the id may have been unused at the handshake. */
+  private boolean isMember() {
+    return wiring.listener().mayFetchSnapshot(group, peer)
+        && Acceptor.mistakenIdentity(wiring, channel, wiring.listener().addressOf(peer.id()))
+            == null;
+  }
+
+  /** A peer that leaves one group keeps its connections if it is still in another. */
+  private boolean closeIfRemoved() {
+    if (wiring.listener().mayFetchSnapshot(group, peer)) {
+      return false;
+    }
+    logRefusal("stopped sending a snapshot to member ");
+    channel.close();
+    return true;
+  }
+
+  private void logRefusal(String what) {
+    String source = "snapshot " + LimitedLog.peer(channel.remoteAddress());
+    String cause = "it is not a member of group " + group;
+    wiring.warnings().log(LimitedLog.Kind.REFUSED, source, what + peer, cause);
   }
 
   private void open(long group, EntryId id) {
@@ -245,6 +281,9 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
 
   private void write(long from, byte[] bytes, int crc) {
     onRead();
+    if (closeIfRemoved()) {
+      return;
+    }
     channel.write(
         channel
             .alloc()
