@@ -10,6 +10,7 @@ import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
+import dev.balsa.examples.kv.proto.ForwardedChange;
 import dev.balsa.examples.kv.proto.Member;
 import dev.balsa.examples.kv.proto.MemberAddRequest;
 import dev.balsa.examples.kv.proto.MemberAddResponse;
@@ -44,12 +45,22 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private final LeaderCalls leader;
   private final TokenIssue tokens;
 
+  /** Null for a member without a peer port. */
+  private volatile ChangeForwarder forwarder;
+
   ClusterService(
       ServiceContext context, MemberChanges changes, LeaderCalls leader, TokenIssue tokens) {
     this.context = context;
     this.changes = changes;
     this.leader = leader;
     this.tokens = tokens;
+  }
+
+  /** Forwards changes over the peer port from now on, and takes those that others forward. */
+  ClusterService forwardingWith(ChangeForwarder forwarder) {
+    this.forwarder = forwarder;
+    forwarder.serve((from, caller, change, result) -> changeFor(from.id(), caller, change, result));
+    return this;
   }
 
   @Override
@@ -92,8 +103,9 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                       .setHeader(context.header(0))
                       .clearMembers()
                       .addAllMembers(members)
-                      .build())
-          .start(MemberRules.add(id, urls, request.getIsLearner()));
+                      .build(),
+              ForwardedChange.newBuilder().setAdd(request).setAddedId(id).build())
+          .start();
     } catch (RequestException e) {
       fail(client, e.error());
     }
@@ -112,35 +124,29 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             ClusterGrpc.getMemberRemoveMethod(),
             request,
             client,
-            members -> {
-              forget(request.getID());
-              return reply.apply(members);
-            },
-            (passed, members) -> reply.apply(members))
-        .start(MemberRules.remove(request.getID()));
+            reply,
+            (passed, members) -> reply.apply(members),
+            ForwardedChange.newBuilder().setRemove(request).build())
+        .start();
   }
 
   @Override
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> client) {
-    try {
-      List<String> urls = PeerUrls.check(request.getPeerURLsList());
-      Function<List<Member>, MemberUpdateResponse> reply =
-          members ->
-              MemberUpdateResponse.newBuilder()
-                  .setHeader(context.header(0))
-                  .addAllMembers(members)
-                  .build();
-      new Change<>(
-              ClusterGrpc.getMemberUpdateMethod(),
-              request,
-              client,
-              reply,
-              (passed, members) -> reply.apply(members))
-          .start(MemberRules.update(request.getID(), urls));
-    } catch (RequestException e) {
-      fail(client, e.error());
-    }
+    Function<List<Member>, MemberUpdateResponse> reply =
+        members ->
+            MemberUpdateResponse.newBuilder()
+                .setHeader(context.header(0))
+                .addAllMembers(members)
+                .build();
+    new Change<>(
+            ClusterGrpc.getMemberUpdateMethod(),
+            request,
+            client,
+            reply,
+            (passed, members) -> reply.apply(members),
+            ForwardedChange.newBuilder().setUpdate(request).build())
+        .start();
   }
 
   @Override
@@ -157,8 +163,75 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
             request,
             client,
             reply,
-            (passed, members) -> reply.apply(members))
-        .start(MemberRules.promote(request.getID()));
+            (passed, members) -> reply.apply(members),
+            ForwardedChange.newBuilder().setPromote(request).build())
+        .start();
+  }
+
+  /** Validates a change, from a client or another member. */
+  private static MemberRules.Wish wishOf(ForwardedChange change) throws RequestException {
+    return switch (change.getChangeCase()) {
+      case ADD ->
+          MemberRules.add(
+              change.getAddedId(),
+              PeerUrls.check(change.getAdd().getPeerURLsList()),
+              change.getAdd().getIsLearner());
+      case REMOVE -> MemberRules.remove(change.getRemove().getID());
+      case UPDATE ->
+          MemberRules.update(
+              change.getUpdate().getID(), PeerUrls.check(change.getUpdate().getPeerURLsList()));
+      case PROMOTE -> MemberRules.promote(change.getPromote().getID());
+      case CHANGE_NOT_SET -> throw new RequestException(KvError.INVALID_CHANGE);
+    };
+  }
+
+  /** Cleans up after a change that this member has made as the leader; returns the members. */
+  private List<Member> finish(ForwardedChange change, Membership membership) {
+    if (change.hasRemove()) {
+      forget(change.getRemove().getID());
+    }
+    return describe(membership);
+  }
+
+  /** Makes a change that another member has forwarded. It is never forwarded again. */
+  private void changeFor(
+      long from, Caller caller, ForwardedChange change, ChangeForwarder.Result result) {
+    MemberRules.Wish wish;
+    try {
+      if (change.hasAdd() && change.getAddedId() == 0) {
+        throw new RequestException(KvError.INVALID_CHANGE);
+      }
+      wish = wishOf(change);
+    } catch (RequestException e) {
+      result.onFailed(e.error().status());
+      return;
+    }
+    changes.change(
+        view -> {
+          // A member that was removed while its request waited may no longer speak for users.
+          if (!view.membership().contains(from)) {
+            throw new RequestException(KvError.NOT_A_MEMBER);
+          }
+          // The follower's accounts may be stale; those of a confirmed leader are not.
+          context.access(caller).checkFull();
+          return wish.steps(view);
+        },
+        new MemberChanges.Outcome() {
+          @Override
+          public void onDone(Membership membership) {
+            result.onChanged(finish(change, membership));
+          }
+
+          @Override
+          public void onElsewhere(long leader, Runnable again) {
+            onError(KvError.NOT_LEADER);
+          }
+
+          @Override
+          public void onError(KvError error) {
+            result.onFailed(error.status());
+          }
+        });
   }
 
   /** The members of a configuration as clients see them. */
@@ -193,6 +266,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
     private final StreamObserver<A> client;
     private final Function<List<Member>, A> reply;
     private final BiFunction<A, List<Member>, A> passedReply;
+    private final ForwardedChange change;
     private final boolean isPassedOn = LeaderCalls.isPassedOn();
     private final Context call = Context.current();
 
@@ -200,14 +274,16 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
      * Takes a request.
      *
      * @param reply the answer, by the members as they are then
-     * @param passedReply the same, if it is the leader that has answered
+     * @param passedReply the same, if the leader has answered on its client port
      */
     Change(
         MethodDescriptor<Q, A> method,
         Q request,
         StreamObserver<A> client,
         Function<List<Member>, A> reply,
-        BiFunction<A, List<Member>, A> passedReply) {
+        BiFunction<A, List<Member>, A> passedReply,
+        ForwardedChange change) {
+      this.change = change;
       this.method = method;
       this.request = request;
       this.client = client;
@@ -215,7 +291,14 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
       this.passedReply = passedReply;
     }
 
-    void start(MemberRules.Wish wish) {
+    void start() {
+      MemberRules.Wish wish;
+      try {
+        wish = wishOf(change);
+      } catch (RequestException e) {
+        fail(client, e.error());
+        return;
+      }
       changes.change(
           view -> {
             // Asked of a confirmed leader, which knows of every change of the accounts.
@@ -227,7 +310,7 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
     @Override
     public void onDone(Membership membership) {
-      answer(client, reply.apply(describe(membership)));
+      answer(client, reply.apply(finish(change, membership)));
     }
 
     @Override
@@ -237,10 +320,40 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
 
     @Override
     public void onElsewhere(long id, Runnable again) {
-      Member target = context.machine().members().get(id);
       if (isPassedOn) {
         fail(client, KvError.NOT_LEADER);
-      } else if (target == null || target.getClientURLsCount() == 0) {
+      } else if (forwarder == null) {
+        passToClientPort(id, again);
+      } else {
+        forward(id, again);
+      }
+    }
+
+    private void forward(long id, Runnable again) {
+      ChangeForwarder.Result result =
+          new ChangeForwarder.Result() {
+            @Override
+            public void onChanged(List<Member> members) {
+              onceHere(() -> answer(client, reply.apply(members)));
+            }
+
+            @Override
+            public void onFailed(Status status) {
+              client.onError(status.asException());
+            }
+          };
+      try {
+        Caller caller = context.callers().of(call);
+        forwarder.forward(id, caller, change, result, again, () -> passToClientPort(id, again));
+      } catch (RequestException e) {
+        fail(client, e.error());
+      }
+    }
+
+    /** For a leader of a release that takes no calls on its peer port. */
+    private void passToClientPort(long id, Runnable again) {
+      Member target = context.machine().members().get(id);
+      if (target == null || target.getClientURLsCount() == 0) {
         again.run();
       } else {
         passOn(target, again);
@@ -295,13 +408,16 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
       return isLeaders ? status.asException() : KvError.TIMED_OUT.exception();
     }
 
-    /** Clients ask the member that has answered them for the members next. */
     private void answerOnceHere(A passed) {
-      Runnable finish =
+      onceHere(
           () ->
               answer(
                   client,
-                  passedReply.apply(passed, describe(context.replica().status().membership())));
+                  passedReply.apply(passed, describe(context.replica().status().membership()))));
+    }
+
+    /** Clients ask the member that has answered them for the members next. */
+    private void onceHere(Runnable finish) {
       context
           .requests()
           .awaitFresh(

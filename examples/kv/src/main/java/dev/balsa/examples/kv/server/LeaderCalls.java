@@ -25,8 +25,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Passes on to the leader, as a client of its, what only a leader can do. Such calls are rare, so
- * each has a connection of its own.
+ * Passes a membership change to the leader's client port, for a leader whose release takes no calls
+ * on its peer port (see {@link ChangeForwarder}). Each call has a connection of its own.
  *
  * <p>A call is passed on once: two members that each take the other for the leader would pass it to
  * and fro.
