@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.tls;
 
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,7 +13,10 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.Principal;
 import java.security.PrivateKey;
+import java.security.cert.CRL;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -56,21 +61,28 @@ public final class Certificates {
 
   /** What the files held at one time; {@code number} tells it from what they held before. */
   private record Loaded(
-      int number, X509ExtendedKeyManager keys, X509ExtendedTrustManager trust, Instant expires) {}
+      int number,
+      X509ExtendedKeyManager keys,
+      X509ExtendedTrustManager trust,
+      List<CRL> revoked,
+      Instant expires) {}
 
   private final Path certificate;
   private final Path key;
   private final Path authorities;
+  private final Path revocations;
   private List<Stamp> stamps;
   private Loaded current;
 
   /** For handshakes that have begun with it. */
   private Loaded former;
 
-  private Certificates(Path certificate, Path key, Path authorities) throws IOException {
+  private Certificates(Path certificate, Path key, Path authorities, Path revocations)
+      throws IOException {
     this.certificate = certificate;
     this.key = key;
     this.authorities = authorities;
+    this.revocations = revocations;
     this.stamps = stamps();
     this.current = load(0);
     this.former = current;
@@ -86,7 +98,21 @@ public final class Certificates {
    * @throws IOException if a file cannot be read, or the key is another certificate's
    */
   public static Certificates of(Path certificate, Path key, Path authorities) throws IOException {
-    return new Certificates(certificate, key, authorities);
+    return of(certificate, key, authorities, null);
+  }
+
+  /**
+   * Reads the files, as {@link #of(Path, Path, Path)} does, and certificate revocation lists. A
+   * handshake fails if the other side presents a certificate that is on one of them. The file is
+   * trusted as the others are: signatures and dates of the lists are not checked. Established
+   * connections are not affected when it changes.
+   *
+   * @param revocations one or more lists, PEM or DER; null for none
+   * @throws IOException if a file cannot be read, or the key is another certificate's
+   */
+  public static Certificates of(Path certificate, Path key, Path authorities, Path revocations)
+      throws IOException {
+    return new Certificates(certificate, key, authorities, revocations);
   }
 
   /** Proves who this process is, in any TLS of the JVM. */
@@ -127,6 +153,9 @@ public final class Certificates {
     if (authorities != null) {
       all.add(Stamp.of(authorities));
     }
+    if (revocations != null) {
+      all.add(Stamp.of(revocations));
+    }
     return all;
   }
 
@@ -136,10 +165,49 @@ public final class Certificates {
     X509Certificate[] believed = authorities == null ? null : PemFiles.certificates(authorities);
     try {
       return new Loaded(
-          number, keys(chain, own), trust(believed), chain[0].getNotAfter().toInstant());
+          number,
+          keys(chain, own),
+          trust(believed),
+          revocationLists(),
+          chain[0].getNotAfter().toInstant());
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use " + certificate + " and " + key, e);
     }
+  }
+
+  private List<CRL> revocationLists() throws IOException {
+    if (revocations == null) {
+      return List.of();
+    }
+    try (InputStream in = new BufferedInputStream(Files.newInputStream(revocations))) {
+      List<CRL> lists = List.copyOf(CertificateFactory.getInstance("X.509").generateCRLs(in));
+      // A file that is being rewritten is empty for a moment, which must not lift revocations.
+      if (lists.isEmpty()) {
+        throw new CRLException("it contains none");
+      }
+      return lists;
+    } catch (GeneralSecurityException e) {
+      throw new IOException(
+          revocations + " is no certificate revocation list (PEM or DER): " + e.getMessage(), e);
+    }
+  }
+
+  /** The trust manager that validates this chain further, unless a part of it is revoked. */
+  private X509ExtendedTrustManager unlessRevoked(X509Certificate[] chain)
+      throws CertificateException {
+    Loaded loaded = current();
+    for (CRL list : loaded.revoked) {
+      for (X509Certificate each : chain) {
+        if (list.isRevoked(each)) {
+          throw new CertificateException(
+              "certificate "
+                  + each.getSerialNumber().toString(16)
+                  + " is revoked by "
+                  + revocations);
+        }
+      }
+    }
+    return loaded.trust;
   }
 
   private static X509ExtendedKeyManager keys(X509Certificate[] chain, PrivateKey key)
@@ -251,37 +319,37 @@ public final class Certificates {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      current().trust.checkClientTrusted(chain, type, engine);
+      unlessRevoked(chain).checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
         throws CertificateException {
-      current().trust.checkServerTrusted(chain, type, engine);
+      unlessRevoked(chain).checkServerTrusted(chain, type, engine);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      current().trust.checkClientTrusted(chain, type, socket);
+      unlessRevoked(chain).checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
         throws CertificateException {
-      current().trust.checkServerTrusted(chain, type, socket);
+      unlessRevoked(chain).checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      current().trust.checkClientTrusted(chain, type);
+      unlessRevoked(chain).checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type)
         throws CertificateException {
-      current().trust.checkServerTrusted(chain, type);
+      unlessRevoked(chain).checkServerTrusted(chain, type);
     }
 
     @Override

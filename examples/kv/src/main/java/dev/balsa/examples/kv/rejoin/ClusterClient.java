@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.rejoin;
 
+import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.proto.AuthGrpc;
 import dev.balsa.examples.kv.proto.AuthenticateRequest;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
@@ -60,14 +61,18 @@ final class ClusterClient implements AutoCloseable {
     for (String endpoint : endpoints) {
       ClusterClient client = new ClusterClient(endpoint, endpoints, tls);
       try {
-        client.members();
         if (user != null) {
           client.login(user);
         }
+        client.members();
         return client;
       } catch (StatusRuntimeException e) {
-        problems.add(endpoint + ": " + reason(e));
         client.close();
+        if (isAnswer(e, KvError.USER_EMPTY) || isAnswer(e, KvError.PERMISSION_DENIED)) {
+          throw new RejoinException(
+              "authentication is enabled; give --user, nothing was changed: " + reason(e));
+        }
+        problems.add(endpoint + ": " + reason(e));
       }
     }
     throw new RejoinException(
@@ -76,6 +81,10 @@ final class ClusterClient implements AutoCloseable {
             + ", nothing was changed ("
             + String.join("; ", problems)
             + ")");
+  }
+
+  private static boolean isAnswer(StatusRuntimeException e, KvError error) {
+    return error.status().getDescription().equals(e.getStatus().getDescription());
   }
 
   private void login(String user) throws RejoinException {
@@ -92,10 +101,14 @@ final class ClusterClient implements AutoCloseable {
           Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER),
           stub.authenticate(request).getToken());
     } catch (StatusRuntimeException e) {
-      // Where nobody is asked, it does no harm to say it.
-      if (e.getStatus().getCode() != Status.Code.FAILED_PRECONDITION) {
+      if (isAnswer(e, KvError.WRONG_PASSWORD)) {
+        close();
         throw new RejoinException(
             "cannot log in as " + request.getName() + ", nothing was changed: " + reason(e));
+      }
+      // Where nobody is asked, it does no harm to say it.
+      if (!isAnswer(e, KvError.AUTH_NOT_ENABLED)) {
+        throw e;
       }
     }
   }
@@ -198,6 +211,7 @@ final class ClusterClient implements AutoCloseable {
     ManagedChannel channel = channel(address);
     try {
       return MaintenanceGrpc.newBlockingStub(channel)
+          .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(credentials))
           .withDeadlineAfter(LOOK_SECONDS, TimeUnit.SECONDS)
           .status(StatusRequest.getDefaultInstance());
     } catch (StatusRuntimeException e) {

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.rejoin;
 
 import dev.balsa.examples.kv.proto.FeatureLevelResponse;
 import dev.balsa.examples.kv.server.Ending;
+import dev.balsa.examples.kv.server.LiteralParser;
 import dev.balsa.examples.kv.tls.CallFlags;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -67,7 +68,7 @@ public final class FeatureLevelCommand {
   /** Runs the command; returns the exit status. */
   public static int run(String[] arguments) {
     FeatureLevelCommand command = new FeatureLevelCommand();
-    CommandLine parser = new CommandLine(command);
+    CommandLine parser = new LiteralParser(command, variable -> null);
     try {
       if (CommandLine.printHelpIfRequested(parser.parseArgs(arguments))) {
         return 0;

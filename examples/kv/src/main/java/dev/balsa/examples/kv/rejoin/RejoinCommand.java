@@ -2,7 +2,7 @@
 package dev.balsa.examples.kv.rejoin;
 
 import dev.balsa.examples.kv.server.Ending;
-import dev.balsa.examples.kv.server.ServerCommand;
+import dev.balsa.examples.kv.server.LiteralParser;
 import dev.balsa.examples.kv.tls.CallFlags;
 import io.netty.handler.ssl.SslContext;
 import java.nio.file.Path;
@@ -102,8 +102,7 @@ public final class RejoinCommand {
   /** Runs the command; returns the exit status. */
   public static int run(String[] arguments, Function<String, String> environment) {
     RejoinCommand command = new RejoinCommand();
-    CommandLine parser = new CommandLine(command);
-    parser.setDefaultValueProvider(ServerCommand.environment(environment));
+    CommandLine parser = new LiteralParser(command, environment);
     SslContext tls;
     try {
       if (CommandLine.printHelpIfRequested(parser.parseArgs(arguments))) {

@@ -66,8 +66,8 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> client) {
     if (request.getLinearizable()) {
-      context.whenFresh(client, () -> answerList(client));
-    } else {
+      context.withFreshAccess(client, anyUser -> answerList(client));
+    } else if (context.callers().admits(client)) {
       answerList(client);
     }
   }

@@ -51,6 +51,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> client) {
+    if (!context.callers().admits(client)) {
+      return;
+    }
     Status status = context.replica().status();
     State state = context.machine().state();
     StatusResponse.Builder reply =

@@ -25,9 +25,6 @@ public record TlsFiles(Path certificate, Path key, Path authorities, Path revoca
    * @throws IOException naming the file that cannot be used
    */
   public Certificates open() throws IOException {
-    if (revocations != null) {
-      throw new IOException("--client-crl-file and --peer-crl-file are not supported");
-    }
-    return Certificates.of(certificate, key, authorities);
+    return Certificates.of(certificate, key, authorities, revocations);
   }
 }

@@ -7,8 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.examples.kv.probe.Probe;
 import io.etcd.jetcd.ByteSequence;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -97,17 +101,39 @@ class UsersTest {
   @Test
   @Order(2)
   void whoeverAsksLearnsThatAMemberServes() {
-    Shell.run(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-XX:TieredStopAtLevel=1",
-            "-cp",
-            System.getProperty("java.class.path"),
-            Probe.class.getName(),
-            "await",
-            "--seconds",
-            "5",
-            "1=" + cluster.member(1).endpoint())
-        .succeeds();
+    probe("await", "--seconds", "5", "1=" + cluster.member(1).endpoint()).succeeds();
+  }
+
+  private static Shell.Output probe(String... words) {
+    List<String> line =
+        new ArrayList<>(
+            List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Probe.class.getName()));
+    line.addAll(List.of(words));
+    return Shell.run(line.toArray(String[]::new));
+  }
+
+  /** As the script for local clusters finds it, without a user. */
+  private static MemberProcess awaitLeader() {
+    String[] words = {
+      "status",
+      "1=" + cluster.member(1).endpoint(),
+      "2=" + cluster.member(2).endpoint(),
+      "3=" + cluster.member(3).endpoint()
+    };
+    return Await.until(
+        "a leader",
+        Cluster.SERVES,
+        () -> {
+          Matcher leader =
+              Pattern.compile("([1-3]) leader [1-9][0-9]* [1-9]")
+                  .matcher(probe(words).succeeds().out());
+          return leader.find() ? cluster.member(Integer.parseInt(leader.group(1))) : null;
+        });
   }
 
   /** The token that one member has given is good at the others, and after a restart. */
@@ -123,7 +149,7 @@ class UsersTest {
             .build()) {
       ByteSequence key = ByteSequence.from("apple/1", UTF_8);
       client.getKVClient().put(key, ByteSequence.from("1", UTF_8)).get(60, TimeUnit.SECONDS);
-      MemberProcess leader = cluster.awaitLeader();
+      MemberProcess leader = awaitLeader();
       leader.kill();
       client.getKVClient().put(key, ByteSequence.from("2", UTF_8)).get(60, TimeUnit.SECONDS);
       cluster.start(leader);
@@ -150,6 +176,8 @@ class UsersTest {
       ALICE
     };
     assertThat(MemberProcess.command(rejoin).fails(1).err()).contains("permission denied");
+    assertThat(MemberProcess.command(Arrays.copyOf(rejoin, 4)).fails(1).err())
+        .contains("authentication is enabled; give --user");
     rejoin[4] = "--user=root:wrong";
     assertThat(MemberProcess.command(rejoin).fails(1).err())
         .contains("cannot log in as root, nothing was changed");
