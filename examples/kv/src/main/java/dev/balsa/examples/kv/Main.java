@@ -118,5 +118,9 @@ public final class Main {
     System.setProperty(prefix + "showShortLogName", "true");
     // gRPC logs by java.util.logging, and tells of every client that breaks off.
     GRPC.setLevel(level.equals("debug") ? Level.FINE : Level.WARNING);
+    if (!level.equals("debug")) {
+      GRPC.setUseParentHandlers(false);
+      GRPC.addHandler(new GrpcLogHandler());
+    }
   }
 }

@@ -31,11 +31,6 @@ final class Cleaner {
     this.timer = timer;
   }
 
-  /** There is something to clean. */
-  void start() {
-    whenClean(() -> {});
-  }
-
   /** Runs {@code task} as soon as everything compacted so far is cleaned away. */
   synchronized void whenClean(Runnable task) {
     waiting.add(task);

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerStreamTracer;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
@@ -57,12 +58,14 @@ final class ClientPort implements AutoCloseable {
         .protocolNegotiator(protocols)
         .permitKeepAliveTime(MIN_KEEPALIVE_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true)
-        .maxInboundMessageSize(Door.MAX_INBOUND_BYTES)
+        .maxInboundMessageSize(Door.MAX_MESSAGE_BYTES)
         .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-        .addStreamTracerFactory(tracer)
-        .intercept(door)
-        .intercept(LeaderCalls.marker());
-    services.forEach(builder::addService);
+        .addStreamTracerFactory(tracer);
+    for (BindableService service : services) {
+      builder.addService(
+          AdmissionHandler.guard(
+              ServerInterceptors.intercept(service, door, LeaderCalls.marker())));
+    }
     Server server = builder.build();
     try {
       server.start();

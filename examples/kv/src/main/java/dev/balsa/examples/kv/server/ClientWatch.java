@@ -19,6 +19,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongSupplier;
 
 /**
  * A client's stream of watches.
@@ -30,17 +31,24 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   /** No watcher has this id: what is said with it is said of none, or of all of the stream. */
   private static final long NO_WATCHER = -1;
 
-  /**
-   * What may wait for a client that reads slowly, in bytes, before it is left behind. Enough that
-   * those who read as fast as others write stay together, and are served together.
-   */
-  private static final int MAX_WAITING_BYTES = 1 << 18;
+  /** The objects of one watcher in the hub, without its keys. */
+  private static final int WATCHER_BYTES = 768;
 
   private final ServiceContext context;
   private final LeaderWatch leaderWatch;
   private final ServerCallStreamObserver<WatchMessage> client;
   private final WatchStream stream;
   private final Context call = Context.current();
+  private final CallBudget budget = CallBudget.current();
+
+  /** What each watcher is charged, by id. The hub's thread's. */
+  private final Map<Long, Long> charges = new HashMap<>();
+
+  /** What the watcher that is being created is charged. Requests are read one at a time. */
+  private volatile long newCharge;
+
+  /** Whether the last request for a watch was granted. The hub's thread's. */
+  private boolean wasLastCreated;
 
   /**
    * Whether the next request is to be read as soon as the client has read some more. One is read
@@ -64,7 +72,6 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
     this.client = client;
     this.stream = hub.open(this);
     client.disableAutoRequest();
-    client.setOnReadyThreshold(MAX_WAITING_BYTES);
     client.setOnReadyHandler(
         () -> {
           readOwed();
@@ -97,9 +104,16 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   }
 
   private void create(WatchCreation creation) {
+    newCharge = 0;
     try {
       Caller now = context.callers().current();
       context.access(now).checkRead(creation.filter().range());
+      KeyRange keys = creation.filter().range();
+      long charge = WATCHER_BYTES + keys.from().length + (keys.to() == null ? 0 : keys.to().length);
+      if (!budget.tryHold(charge)) {
+        throw new RequestException(KvError.TOO_MANY_REQUESTS);
+      }
+      newCharge = charge;
       setCaller(now);
       stream.create(creation);
     } catch (RequestException e) {
@@ -146,16 +160,20 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   }
 
   /**
-   * A client that has nothing more to ask may still listen, as long as it has a watch. The Java
-   * client closes each of its watches so, and leaves it to us to end the stream; its listener has
-   * been told by then, and would be told again if the stream did not end with an error.
+   * etcd leaves a half-closed stream open. jetcd half-closes in two cases. After a refused watch,
+   * such as for an expired token, it retries on a new stream, and would take an error on this one
+   * as final: the stream stays open. After closing its watcher it would leak the stream, so that
+   * one is ended; with an error, or jetcd would notify its listener a second time.
    */
   @Override
   public void onCompleted() {
-    stream.closeWhenDone(
-        () ->
-            client.onError(
-                Status.CANCELLED.withDescription("etcdserver: watch canceled").asException()));
+    Status canceled = Status.CANCELLED.withDescription("etcdserver: watch canceled");
+    stream.run(
+        () -> {
+          if (wasLastCreated) {
+            stream.closeWhenDone(() -> client.onError(canceled.asException()));
+          }
+        });
   }
 
   private void readNext() {
@@ -186,6 +204,8 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   }
 
   private void send(WatchResponse.Builder reply) {
+    // The events for which memory was reserved are not coming.
+    budget.tryReserveResponse(0);
     client.onNext(WatchMessage.of(reply.build().toByteArray()));
   }
 
@@ -195,36 +215,46 @@ final class ClientWatch implements StreamObserver<WatchRequest>, WatchSink {
   }
 
   @Override
+  public boolean tryReserve(LongSupplier bytes) {
+    return budget.tryReserveResponse(bytes.getAsLong());
+  }
+
+  @Override
   public void created(long id, long revision) {
+    wasLastCreated = true;
+    charges.put(id, newCharge);
     send(reply(id, revision).setCreated(true));
   }
 
   @Override
   public void refused(long revision, String reason) {
+    wasLastCreated = false;
+    budget.release(newCharge);
     send(reply(NO_WATCHER, revision).setCreated(true).setCanceled(true).setCancelReason(reason));
   }
 
   @Override
   public void events(long id, long revision, EventBatch batch, boolean mayFragment) {
     byte[] head = reply(id, revision).build().toByteArray();
-    byte[] events = batch.encoded();
-    if (!mayFragment || head.length + events.length < Door.MAX_MESSAGE_BYTES) {
-      client.onNext(new WatchMessage(head, events, 0, events.length));
+    int count = batch.writes().size();
+    if (!mayFragment || head.length + batch.size() < Door.MAX_MESSAGE_BYTES) {
+      client.onNext(new WatchMessage(head, batch, 0, count));
       return;
     }
     byte[] fragmentHead = reply(id, revision).setFragment(true).build().toByteArray();
     int from = 0;
-    for (int i = 1; i < batch.writes().size(); i++) {
-      if (fragmentHead.length + batch.end(i) - from >= Door.MAX_MESSAGE_BYTES) {
-        client.onNext(new WatchMessage(fragmentHead, events, from, batch.end(i - 1)));
-        from = batch.end(i - 1);
+    for (int i = 1; i < count; i++) {
+      if (fragmentHead.length + batch.end(i) - batch.end(from - 1) >= Door.MAX_MESSAGE_BYTES) {
+        client.onNext(new WatchMessage(fragmentHead, batch, from, i));
+        from = i;
       }
     }
-    client.onNext(new WatchMessage(head, events, from, events.length));
+    client.onNext(new WatchMessage(head, batch, from, count));
   }
 
   @Override
   public void canceled(long id, long revision) {
+    budget.release(charges.remove(id));
     WatchResponse.Builder reply = reply(id, revision).setCanceled(true);
     String reason = reasons.remove(id);
     send(reason == null ? reply : reply.setCancelReason(reason));

@@ -27,12 +27,6 @@ final class Door implements ServerInterceptor {
   /** The largest message, in bytes: the largest request and half a megabyte around it. */
   static final int MAX_MESSAGE_BYTES = KvService.MAX_REQUEST_BYTES + (1 << 19);
 
-  /**
-   * What the connection takes in before it is cut off. More than a message may have, because what
-   * is cut off there is told nothing that a client understands.
-   */
-  static final int MAX_INBOUND_BYTES = 8 * MAX_MESSAGE_BYTES;
-
   /** Set by clients that want to be told rather than wait when there is no leader. */
   private static final Metadata.Key<String> HAS_LEADER =
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
@@ -120,6 +114,12 @@ final class Door implements ServerInterceptor {
     };
   }
 
+  /** The error of gRPC in Go for a message above {@link #MAX_MESSAGE_BYTES}. */
+  static Status tooLarge(long bytes) {
+    return Status.RESOURCE_EXHAUSTED.withDescription(
+        "grpc: received message larger than max (" + bytes + " vs. " + MAX_MESSAGE_BYTES + ")");
+  }
+
   private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, KvError error) {
     call.close(error.status(), new Metadata());
     return new ServerCall.Listener<>() {};
@@ -147,9 +147,7 @@ final class Door implements ServerInterceptor {
     public void onMessage(Q message) {
       int bytes = ((MessageLite) message).getSerializedSize();
       if (bytes > MAX_MESSAGE_BYTES) {
-        String text =
-            "grpc: received message larger than max (" + bytes + " vs. " + MAX_MESSAGE_BYTES + ")";
-        refuse(Status.RESOURCE_EXHAUSTED.withDescription(text));
+        refuse(tooLarge(bytes));
       } else if (Door.this.isRefused(call, message)) {
         refuse(KvError.NOT_FOR_LEARNERS.status());
       } else {

@@ -6,17 +6,18 @@ import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.AlarmMember;
 import dev.balsa.examples.kv.proto.AlarmType;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.FullHttpRequest;
 import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -36,22 +37,34 @@ import java.util.function.Supplier;
  * {@code /livez}, whether the process answers, and {@code /readyz}, whether it can serve a
  * linearizable read and its data are not found corrupt.
  */
-final class HttpRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
+final class HttpRequests extends SimpleChannelInboundHandler<HttpObject> {
   private static final String JSON = "application/json";
   private static final String TEXT = "text/plain; charset=utf-8";
   private static final String METRICS = "text/plain; version=0.0.4; charset=utf-8";
   private static final Set<String> PATHS =
       Set.of("/health", "/livez", "/readyz", "/version", "/metrics");
 
+  private static final int MAX_PIPELINED = 1_024;
+
+  /** The objects of one queued request. */
+  private static final int REQUEST_BYTES = 192;
+
   private final ServiceContext context;
+  private final ClientConnection connection;
   private final Supplier<byte[]> metrics;
 
   /** Requests of this connection, answered in order: the first is being answered. */
   private final ArrayDeque<Request> requests = new ArrayDeque<>();
 
-  /** What of a request its answer depends on. */
+  /** The request whose body is being read. No route takes a body, so it is discarded. */
+  private Request incomplete;
+
+  /** Whether the connection ends after the requests that it has. */
+  private boolean isEnding;
+
+  /** What of a request its answer depends on, and what the connection is charged for it. */
   private record Request(
-      HttpMethod method, QueryStringDecoder uri, boolean isIntact, boolean keepAlive) {
+      HttpMethod method, QueryStringDecoder uri, boolean isIntact, boolean keepAlive, long bytes) {
     private List<String> parameter(String name) {
       return uri.parameters().getOrDefault(name, List.of());
     }
@@ -62,31 +75,60 @@ final class HttpRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
    *
    * @param metrics the member's figures as text
    */
-  HttpRequests(ServiceContext context, Supplier<byte[]> metrics) {
+  HttpRequests(ServiceContext context, Supplier<byte[]> metrics, ClientConnection connection) {
     this.context = context;
     this.metrics = metrics;
+    this.connection = connection;
   }
 
   @Override
-  protected void channelRead0(ChannelHandlerContext channel, FullHttpRequest request) {
-    boolean isIntact = request.decoderResult().isSuccess();
-    requests.add(
-        new Request(
-            request.method(),
-            new QueryStringDecoder(isIntact ? request.uri() : ""),
-            isIntact,
-            isIntact && HttpUtil.isKeepAlive(request)));
+  public void handlerAdded(ChannelHandlerContext channel) {
+    connection.speak(() -> !requests.isEmpty());
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext channel, HttpObject part) {
+    if (isEnding) {
+      return;
+    }
+    if (part.decoderResult().isFailure()) {
+      add(channel, new Request(HttpMethod.GET, new QueryStringDecoder(""), false, false, 0));
+      return;
+    }
+    if (part instanceof HttpRequest head) {
+      QueryStringDecoder uri = new QueryStringDecoder(head.uri());
+      long bytes = REQUEST_BYTES + head.uri().length() + head.method().name().length();
+      incomplete = new Request(head.method(), uri, true, HttpUtil.isKeepAlive(head), bytes);
+    }
+    if (part instanceof LastHttpContent) {
+      add(channel, incomplete);
+    }
+  }
+
+  private void add(ChannelHandlerContext channel, Request request) {
     // No more is read than is answered, or a client could fill the heap.
-    channel.channel().config().setAutoRead(false);
-    if (requests.size() == 1) {
-      answer(channel);
+    connection.setPaused(true);
+    if (requests.size() >= MAX_PIPELINED || !connection.requests.tryCharge(request.bytes)) {
+      // A client that pipelines sends again what was not answered when the connection closed.
+      isEnding = true;
+    } else {
+      isEnding = !request.keepAlive;
+      requests.add(request);
+      if (requests.size() == 1) {
+        connection.setBusy(true);
+        answer(channel);
+      }
+      return;
+    }
+    if (requests.isEmpty()) {
+      channel.close();
     }
   }
 
   private void answer(ChannelHandlerContext channel) {
     Request request = requests.element();
-    String path = request.isIntact ? request.uri.path() : "";
-    if (!request.isIntact) {
+    String path = pathOf(request);
+    if (path == null) {
       respond(channel, HttpResponseStatus.BAD_REQUEST, TEXT, "400 Bad Request\n");
     } else if (!PATHS.contains(path)) {
       respond(channel, HttpResponseStatus.NOT_FOUND, TEXT, "404 page not found\n");
@@ -105,6 +147,17 @@ final class HttpRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
       respondReadiness(channel);
     } else {
       respondHealth(channel, request);
+    }
+  }
+
+  /** Null if the request is malformed. */
+  private static String pathOf(Request request) {
+    try {
+      // Decodes the query too, so that a bad escape in it is found here.
+      request.uri.parameters();
+      return request.isIntact ? request.uri.path() : null;
+    } catch (IllegalArgumentException e) {
+      return null;
     }
   }
 
@@ -199,24 +252,43 @@ final class HttpRequests extends SimpleChannelInboundHandler<FullHttpRequest> {
     respond(channel, status, type, body.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Answers the first request, and goes on with the next. */
+  /** Answers the first request, and goes on with the next when the socket has taken the answer. */
   private void respond(
       ChannelHandlerContext channel, HttpResponseStatus status, String type, byte[] body) {
-    Request request = requests.remove();
+    if (body.length <= OutboundMeter.SMALL_MESSAGE_BYTES) {
+      connection.responses.charge(body.length);
+    } else if (!connection.responses.tryCharge(body.length)) {
+      respond(channel, HttpResponseStatus.SERVICE_UNAVAILABLE, TEXT, "too many requests\n");
+      return;
+    }
     FullHttpResponse response =
         new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(body));
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, type);
-    HttpUtil.setContentLength(response, response.content().readableBytes());
-    HttpUtil.setKeepAlive(response, request.keepAlive);
-    var written = channel.writeAndFlush(response);
-    if (!request.keepAlive) {
-      requests.clear();
-      written.addListener(ChannelFutureListener.CLOSE);
-    } else if (requests.isEmpty()) {
-      channel.channel().config().setAutoRead(true);
+    HttpUtil.setContentLength(response, body.length);
+    HttpUtil.setKeepAlive(response, !isEnding || requests.size() > 1);
+    int length = body.length;
+    channel
+        .writeAndFlush(response)
+        .addListener(
+            written -> {
+              connection.responses.release(length);
+              // Not by a call: a thousand requests in one read would nest as deep.
+              connection.execute(() -> goOn(channel, written.isSuccess()));
+            });
+  }
+
+  private void goOn(ChannelHandlerContext channel, boolean isOpen) {
+    isEnding |= !isOpen;
+    do {
+      connection.requests.release(requests.remove().bytes);
+    } while (!isOpen && !requests.isEmpty());
+    if (!requests.isEmpty()) {
+      answer(channel);
+    } else if (isEnding) {
+      channel.close();
     } else {
-      // Not by a call: a thousand requests in one read would nest as deep.
-      channel.executor().execute(() -> answer(channel));
+      connection.setBusy(false);
+      connection.setPaused(false);
     }
   }
 

@@ -43,6 +43,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private int counted;
 
   private boolean isPaused;
+
+  /** Whether the next renewal is to be read when the client has read more answers. */
+  private boolean isReadOwed;
+
   private boolean isHalfClosed;
   private boolean isOver;
 
@@ -67,6 +71,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     client.disableAutoRequest();
     client.setOnCancelHandler(this::over);
     client.setOnCloseHandler(this::over);
+    client.setOnReadyHandler(this::onReady);
     leaderWatch.add(this, () -> fail(KvError.NO_LEADER));
     renewals.add(this);
     countAnew();
@@ -104,7 +109,21 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private void readOn() {
     if (isPaused && !isOver) {
       isPaused = false;
+      readNext();
+    }
+  }
+
+  /** A client that reads no answers is not read from, or they would pile up here. */
+  private void readNext() {
+    isReadOwed = !client.isReady();
+    if (!isReadOwed) {
       client.request(1);
+    }
+  }
+
+  private synchronized void onReady() {
+    if (isReadOwed && !isOver) {
+      readNext();
     }
   }
 
@@ -114,7 +133,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     counted++;
     isPaused = counted >= MAX_UNDER_WAY - allCounted.incrementAndGet();
     if (!isPaused) {
-      client.request(1);
+      readNext();
     }
     return allCounted;
   }

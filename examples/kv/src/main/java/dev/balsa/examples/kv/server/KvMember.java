@@ -89,6 +89,10 @@ public final class KvMember implements AutoCloseable {
    * @throws StartException if it cannot; everything that was opened is closed again
    */
   public static KvMember start(MemberConfig config) throws StartException {
+    return start(config, MemoryBudget.ofThisProcess());
+  }
+
+  static KvMember start(MemberConfig config, MemoryBudget budget) throws StartException {
     MemberTls tls = openTls(config);
     ScheduledThreadPoolExecutor timerThread =
         new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("kv-timer", true));
@@ -103,7 +107,9 @@ public final class KvMember implements AutoCloseable {
     NettyTransport.Builder peers =
         NettyTransport.builder()
             .bind(Url.parse(config.listenPeerUrl()).hostAndPort())
-            .options(options -> options.eventLoops(loops.raft()));
+            .options(
+                options ->
+                    options.eventLoops(loops.raft()).maxQueuedBytes(budget.peerQueueBytes()));
     NettyTransport transport =
         (tls.peers() == null ? peers.plaintext() : peers.tls(tls.peers())).build();
     Survey survey = new Survey(config.cluster().address(), transport::ask);
@@ -113,7 +119,14 @@ public final class KvMember implements AutoCloseable {
     Standing standing = new Standing(config, wal.identity(), survey);
     MemberMetrics.LeaderChanges leaderChanges = new MemberMetrics.LeaderChanges();
     RaftNode<Result> node =
-        startNode(config, loops, wal, transport, machine, listener(standing, parts, leaderChanges));
+        startNode(
+            config,
+            budget,
+            loops,
+            wal,
+            transport,
+            machine,
+            listener(standing, parts, leaderChanges));
     Replica replica = Replica.of(node);
     ServiceContext context =
         new ServiceContext(
@@ -123,7 +136,7 @@ public final class KvMember implements AutoCloseable {
             replica,
             new Requests(replica, timer, System::nanoTime, config.requestTimeout()),
             new Callers(machine::accounts, System::currentTimeMillis, config.tokenLife()),
-            new Quota(machine, config.quotaBytes()),
+            quota(config, budget, machine),
             parts.cleaner,
             background);
     MemberMetrics metrics =
@@ -134,6 +147,16 @@ public final class KvMember implements AutoCloseable {
             transport::metrics,
             parts.watches.hub(),
             tls.expiries());
+    ClientConnections connections =
+        new ClientConnections(budget, Url.parse(config.listenClientUrls().get(0)).isSecure());
+    connections.start(timer);
+    metrics.add(connections);
+    log.info(
+        "memory budget: store {} MiB, requests and watches {} MiB, responses {} MiB, {} connections",
+        context.quota().bytes() >> 20,
+        budget.requestBytes() >> 20,
+        budget.responseBytes() >> 20,
+        connections.clientPort.limit());
     MetricsPort metricsPort = null;
     try {
       parts.watches.start();
@@ -141,9 +164,10 @@ public final class KvMember implements AutoCloseable {
           MetricsPort.open(
               config.listenMetricsUrls(),
               tls.port(),
-              () -> new HttpRequests(context, metrics::text));
+              connections.metricsPort,
+              connection -> new HttpRequests(context, metrics::text, connection));
       ClientPort clientPort =
-          serve(config, tls, loops, node, context, passwords, parts, metrics, timer);
+          serve(config, tls, loops, node, context, passwords, parts, metrics, connections, timer);
       keepHouse(config, context, parts, timer);
       new Introduction(config, context, timer).start();
       standing.start(replica);
@@ -170,6 +194,21 @@ public final class KvMember implements AutoCloseable {
       passwords.shutdownNow();
       throw e;
     }
+  }
+
+  /** A quota that the heap cannot hold is lowered, not refused: etcd's usual flags must start. */
+  private static Quota quota(MemberConfig config, MemoryBudget budget, KvMachine machine) {
+    long bytes = Math.min(config.quotaBytes(), budget.maxQuotaBytes());
+    if (bytes < config.quotaBytes()) {
+      log.warn(
+          "a quota of {} bytes (--quota-backend-bytes) does not fit in {} MiB of usable heap; using"
+              + " {} bytes. For a larger store raise -Xmx in BALSA_JAVA_OPTS, and the container's"
+              + " memory limit with it",
+          config.quotaBytes(),
+          budget.heapBytes() >> 20,
+          bytes);
+    }
+    return new Quota(machine, bytes, budget.storeHeapBytes());
   }
 
   /** Does one task after the other, and refuses more than so many that wait. */
@@ -212,6 +251,7 @@ public final class KvMember implements AutoCloseable {
 
   private static RaftNode<Result> startNode(
       MemberConfig config,
+      MemoryBudget budget,
       MemberLoops loops,
       Wal wal,
       NettyTransport transport,
@@ -247,6 +287,10 @@ public final class KvMember implements AutoCloseable {
                       .heartbeatTicks(1)
                       .electionTicks(electionTicks)
                       .requestTimeout(requestTimeout)
+                      .inboxCapacity(MemoryBudget.INBOX_REQUESTS)
+                      .inboxBytes(budget.proposalBytes())
+                      .maxUncommittedBytes(budget.proposalBytes())
+                      .entryCacheBytes(budget.entryCacheBytes())
                       .applyOnLoop(true)
                       .snapshotEvery(config.snapshotCount())
                       .snapshotEveryBytes(config.snapshotBytes())
@@ -279,6 +323,7 @@ public final class KvMember implements AutoCloseable {
       Executor passwords,
       MachineParts parts,
       MemberMetrics metrics,
+      ClientConnections connections,
       Timer timer)
       throws StartException {
     LeaderWatch leaderWatch =
@@ -312,7 +357,9 @@ public final class KvMember implements AutoCloseable {
     boolean isSecure = Url.parse(config.listenClientUrls().get(0)).isSecure();
     ProtocolSwitch protocols =
         new ProtocolSwitch(
-            isSecure ? tls.port() : null, () -> new HttpRequests(context, metrics::text));
+            isSecure ? tls.port() : null,
+            connections.clientPort,
+            connection -> new HttpRequests(context, metrics::text, connection));
     return ClientPort.open(
         loops.clients(), config.listenClientUrls(), door, protocols, metrics.calls(), services);
   }

@@ -43,6 +43,14 @@ final class KvService extends KVGrpc.KVImplBase {
   /** An answer with more bytes of values than this is put together there. */
   private static final long MAX_QUICK_BYTES = 1 << 20;
 
+  /** A key in a result is a reference in a list, far smaller than a key in a response. */
+  private static final int BYTES_PER_COLLECTED_KEY = 8;
+
+  private static final int COLLECTED_PER_SENT = 8;
+
+  /** Protobuf computes sizes as ints, which overflow at 2 GiB. */
+  private static final long MAX_WRITE_RESPONSE_BYTES = 3L << 29;
+
   private final ServiceContext context;
 
   KvService(ServiceContext context) {
@@ -59,56 +67,126 @@ final class KvService extends KVGrpc.KVImplBase {
       fail(client, e.error());
       return;
     }
-    if (request.getSerializable()) {
-      answerRange(caller, request, client);
-    } else {
-      context.whenFresh(client, () -> answerRange(caller, request, client));
-    }
-  }
+    Read<Result.Range, RangeResponse> read =
+        new Read<>(client) {
+          @Override
+          long cost(State state) {
+            return RangeQuery.cost(request, state);
+          }
 
-  private void answerRange(
-      Caller caller, RangeRequest request, StreamObserver<RangeResponse> client) {
-    State state = context.machine().state();
-    answerRead(
-        RangeQuery.cost(request, state),
-        () -> {
-          context.access(caller).check(request);
-          return RangeQuery.run(request, state);
-        },
-        result -> Replies.range(result, context.header(result.revision())),
-        client);
-  }
+          @Override
+          Result.Range take(State state) throws RequestException {
+            context.access(caller).check(request);
+            return RangeQuery.run(request, state);
+          }
 
-  /** Something to be read from a state. */
-  private interface Read<R extends Result> {
-    R take() throws RequestException;
+          @Override
+          RangeResponse reply(Result.Range result) {
+            return Replies.range(result, context.header(result.revision()));
+          }
+        };
+    read.start(request.getSerializable());
   }
 
   /**
-   * Answers with what is read, and goes to the background for it if it would hold up others here:
-   * to look at many keys, or to copy many bytes.
+   * A read. It goes to the background if it would hold up others here: to look at many keys, or to
+   * copy many bytes. If there is no memory for its response, it waits without keeping its result,
+   * and then reads a newer state.
    */
-  private <R extends Result, T> void answerRead(
-      long cost, Read<R> read, Function<R, T> reply, StreamObserver<T> client) {
-    if (cost > MAX_QUICK_KEYS) {
-      context.inBackground(client, () -> answerNow(Long.MAX_VALUE, read, reply, client));
-    } else {
-      answerNow(MAX_QUICK_BYTES, read, reply, client);
+  private abstract class Read<R extends Result, T> {
+    private final StreamObserver<T> client;
+    private final CallBudget budget = CallBudget.current();
+
+    Read(StreamObserver<T> client) {
+      this.client = client;
+    }
+
+    /** How many keys it looks at, about. */
+    abstract long cost(State state);
+
+    /** At most how many keys it collects, if that can be more than the store has; otherwise 0. */
+    long collected(State state) {
+      return 0;
+    }
+
+    abstract R take(State state) throws RequestException;
+
+    abstract T reply(R result);
+
+    void start(boolean isSerializable) {
+      if (isSerializable) {
+        run();
+      } else {
+        context.whenFresh(client, this::run);
+      }
+    }
+
+    private void run() {
+      State state = context.machine().state();
+      if (!hasFewKeys(collected(state), COLLECTED_PER_SENT * budget.maxResponseKeys(), client)) {
+        return;
+      }
+      if (cost(state) > MAX_QUICK_KEYS) {
+        context.inBackground(client, () -> answerFrom(state, Long.MAX_VALUE));
+      } else {
+        answerFrom(state, MAX_QUICK_BYTES);
+      }
+    }
+
+    private void answerFrom(State state, long maxQuickBytes) {
+      R result;
+      try {
+        result = take(state);
+      } catch (RequestException e) {
+        fail(client, e.error());
+        return;
+      }
+      if (!hasFewKeys(ResponseSize.keys(result), budget.maxResponseKeys(), client)) {
+        return;
+      }
+      long bytes = ResponseSize.bytes(result);
+      if (bytes > OutboundMeter.SMALL_MESSAGE_BYTES / 2 && !budget.tryReserveResponse(bytes)) {
+        budget.whenReserved(bytes, this::run);
+      } else if (bytes > maxQuickBytes) {
+        context.inBackground(client, () -> answer(client, reply(result)));
+      } else {
+        answer(client, reply(result));
+      }
     }
   }
 
-  private <R extends Result, T> void answerNow(
-      long maxBytes, Read<R> read, Function<R, T> reply, StreamObserver<T> client) {
-    try {
-      R result = read.take();
-      if (result.valueBytes() > maxBytes) {
-        context.inBackground(client, () -> answer(client, reply.apply(result)));
-      } else {
-        answer(client, reply.apply(result));
-      }
-    } catch (RequestException e) {
-      fail(client, e.error());
+  /** Fails the call if there are too many. */
+  private static boolean hasFewKeys(long keys, long limit, StreamObserver<?> client) {
+    if (keys > limit) {
+      client.onError(ResponseSize.tooLarge(keys, limit, "keys").asException());
     }
+    return keys <= limit;
+  }
+
+  /**
+   * Proposes a write whose result has up to so many keys. They are checked and charged now, because
+   * applying cannot be refused.
+   */
+  private <T> void write(
+      byte[] command, long keys, StreamObserver<T> client, Function<Result, T> reply)
+      throws RequestException {
+    CallBudget budget = CallBudget.current();
+    if (!hasFewKeys(keys, budget.maxResponseKeys(), client)) {
+      return;
+    }
+    if (keys > 0 && !budget.tryHold(keys * BYTES_PER_COLLECTED_KEY)) {
+      throw new RequestException(KvError.TOO_MANY_REQUESTS);
+    }
+    context.proposeThen(
+        command,
+        client,
+        result -> {
+          if (ResponseSize.bytes(result) > MAX_WRITE_RESPONSE_BYTES) {
+            client.onError(ResponseSize.DROPPED.asException());
+          } else {
+            answer(client, reply.apply(result));
+          }
+        });
   }
 
   @Override
@@ -130,8 +208,9 @@ final class KvService extends KVGrpc.KVImplBase {
   public void deleteRange(DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> client) {
     try {
       RequestChecks.check(request);
-      context.propose(
+      write(
           checkSize(Command.of(request)),
+          ResponseSize.keys(request, context.machine().state()),
           client,
           result ->
               Replies.deleteRange((Result.DeleteRange) result, context.header(result.revision())));
@@ -152,8 +231,9 @@ final class KvService extends KVGrpc.KVImplBase {
       if (Transaction.mayPut(request)) {
         context.quota().check();
       }
-      context.propose(
+      write(
           command,
+          ResponseSize.keys(request, context.machine().state()),
           client,
           result -> Replies.txn((Result.Txn) result, context.header(result.revision())));
     } catch (RequestException e) {
@@ -164,23 +244,30 @@ final class KvService extends KVGrpc.KVImplBase {
   private void read(TxnRequest request, StreamObserver<TxnResponse> client)
       throws RequestException {
     Caller caller = context.callers().current();
-    if (Transaction.isSerializable(request)) {
-      answerTxn(caller, request, client);
-    } else {
-      context.whenFresh(client, () -> answerTxn(caller, request, client));
-    }
-  }
+    Read<Result.Txn, TxnResponse> read =
+        new Read<>(client) {
+          @Override
+          long cost(State state) {
+            return Transaction.cost(request, state);
+          }
 
-  private void answerTxn(Caller caller, TxnRequest request, StreamObserver<TxnResponse> client) {
-    State state = context.machine().state();
-    answerRead(
-        Transaction.cost(request, state),
-        () -> {
-          context.access(caller).check(request, null);
-          return Transaction.read(request, state);
-        },
-        result -> Replies.txn(result, context.header(result.revision())),
-        client);
+          @Override
+          long collected(State state) {
+            return ResponseSize.keys(request, state);
+          }
+
+          @Override
+          Result.Txn take(State state) throws RequestException {
+            context.access(caller).check(request, null);
+            return Transaction.read(request, state);
+          }
+
+          @Override
+          TxnResponse reply(Result.Txn result) {
+            return Replies.txn(result, context.header(result.revision()));
+          }
+        };
+    read.start(Transaction.isSerializable(request));
   }
 
   @Override

@@ -57,7 +57,7 @@ final class MachineParts implements MachineListener {
 
   @Override
   public void onCompacted() {
-    cleaner.start();
+    cleaner.whenClean(watches.hub()::onTrimmed);
   }
 
   @Override

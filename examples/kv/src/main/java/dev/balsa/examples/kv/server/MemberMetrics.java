@@ -9,6 +9,7 @@ import dev.balsa.raft.netty.TransportMetrics;
 import dev.balsa.raft.node.HostMetrics;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
+import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -79,6 +80,31 @@ final class MemberMetrics {
     this.watches = watches;
     registry.register(this::collect);
     JvmMetrics.builder().register(registry);
+  }
+
+  /** Also reports what clients hold of the memory budget. */
+  void add(ClientConnections connections) {
+    MultiCollector usage =
+        () -> {
+          MetricSnapshots.Builder all = MetricSnapshots.builder();
+          gauge(
+              all,
+              "balsa_kv_request_memory_bytes",
+              "Heap charged to requests, streams and watches.",
+              connections.requests.usedBytes());
+          gauge(
+              all,
+              "balsa_kv_response_memory_bytes",
+              "Memory charged to responses that clients have not read.",
+              connections.responses.usedBytes());
+          gauge(
+              all,
+              "balsa_kv_client_connections",
+              "Open connections on the client port.",
+              connections.clientPort.all().size());
+          return all.build();
+        };
+    registry.register(usage);
   }
 
   /** Has to hear of every call. */

@@ -9,18 +9,17 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpServerExpectContinueHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Serves what the client port answers to plain HTTP on addresses of its own, for monitoring. */
 final class MetricsPort implements AutoCloseable {
   private static final String FLAG = "--listen-metrics-urls";
-  private static final int MAX_BODY_BYTES = 1 << 10;
 
   private final EventLoopGroup loop =
       new MultiThreadIoEventLoopGroup(
@@ -32,15 +31,19 @@ final class MetricsPort implements AutoCloseable {
    * Starts to serve; does nothing if there is no address.
    *
    * @param tls for those of the addresses that have TLS
-   * @param http makes the handler of complete requests for one connection
+   * @param http makes the handler of requests for one connection
    * @throws StartException if an address is unknown or cannot be bound
    */
-  static MetricsPort open(List<String> urls, SslContext tls, Supplier<ChannelHandler> http)
+  static MetricsPort open(
+      List<String> urls,
+      SslContext tls,
+      ClientConnections.Port connections,
+      Function<ClientConnection, ChannelHandler> http)
       throws StartException {
     MetricsPort port = new MetricsPort();
     try {
       for (String url : urls) {
-        port.bind(url, Url.parse(url).isSecure() ? tls : null, http);
+        port.bind(url, Url.parse(url).isSecure() ? tls : null, connections, http);
       }
       return port;
     } catch (StartException e) {
@@ -49,7 +52,11 @@ final class MetricsPort implements AutoCloseable {
     }
   }
 
-  private void bind(String url, SslContext tls, Supplier<ChannelHandler> http)
+  private void bind(
+      String url,
+      SslContext tls,
+      ClientConnections.Port connections,
+      Function<ClientConnection, ChannelHandler> http)
       throws StartException {
     ServerBootstrap server =
         new ServerBootstrap()
@@ -59,14 +66,15 @@ final class MetricsPort implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel channel) {
+                    ClientConnection connection = connections.accept(channel);
                     if (tls != null) {
                       channel.pipeline().addLast(tls.newHandler(channel.alloc()));
                     }
                     channel
                         .pipeline()
                         .addLast(new HttpServerCodec())
-                        .addLast(new HttpObjectAggregator(MAX_BODY_BYTES))
-                        .addLast(http.get());
+                        .addLast(new HttpServerExpectContinueHandler())
+                        .addLast(http.apply(connection));
                   }
                 });
     var bound = server.bind(Url.parse(url).resolve(FLAG)).awaitUninterruptibly();

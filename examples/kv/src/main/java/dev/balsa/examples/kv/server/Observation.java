@@ -17,6 +17,7 @@ import dev.balsa.examples.kv.watch.WatchHub;
 import dev.balsa.examples.kv.watch.WatchStream;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.util.function.LongSupplier;
 
 /**
  * Tells a client who leads an election, then each who comes next, and each new word of theirs.
@@ -32,6 +33,7 @@ final class Observation extends WakeUp {
   private final ServerCallStreamObserver<LeaderResponse> client;
   private final WatchStream stream;
   private final Context call = Context.current();
+  private final CallBudget budget = CallBudget.current();
 
   /** Who observes; null as long as that is not known. */
   private Caller caller;
@@ -113,6 +115,11 @@ final class Observation extends WakeUp {
     return client.isReady();
   }
 
+  @Override
+  public boolean tryReserve(LongSupplier bytes) {
+    return budget.tryReserveResponse(bytes.getAsLong());
+  }
+
   /** Without the right to read the queue it ends, before it tells anything more. */
   @Override
   public boolean mayHear(long id, KeyRange keys) {
@@ -131,6 +138,7 @@ final class Observation extends WakeUp {
     for (KeyVersion write : batch.writes()) {
       tell(head.follow(write, batch.state()), write.modRevision());
     }
+    budget.tryReserveResponse(0);
   }
 
   private void tell(KeyVersion leader, long revision) {

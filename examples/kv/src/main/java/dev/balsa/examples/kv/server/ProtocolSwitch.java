@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiationEvent;
@@ -10,17 +11,14 @@ import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.group.ChannelGroup;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpServerExpectContinueHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
-import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.util.List;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,25 +34,25 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
   private static final int HTTP_2 = 'P' << 16 | 'R' << 8 | 'I';
 
   private static final int SIGNATURE_BYTES = 3;
-  private static final int MAX_HTTP_BODY_BYTES = 1 << 16;
-  private static final long LOG_EVERY_NANOS = 10_000_000_000L;
 
   private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
       InternalProtocolNegotiators.serverPlaintext();
   private final SslContext tls;
-  private final Supplier<ChannelHandler> http;
-  private final ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
-
-  /** When garbage was last logged; a flood of it must not become a flood of lines. */
-  private volatile long loggedNanos = System.nanoTime() - LOG_EVERY_NANOS;
+  private final ClientConnections.Port port;
+  private final Function<ClientConnection, ChannelHandler> http;
+  private final LogThrottle garbage = new LogThrottle();
 
   /**
    * Makes a switch.
    *
    * @param tls for what comes before either; null without TLS
-   * @param http makes the handler of complete HTTP/1.1 requests for one connection
+   * @param http makes the handler of HTTP/1.1 requests for one connection
    */
-  ProtocolSwitch(SslContext tls, Supplier<ChannelHandler> http) {
+  ProtocolSwitch(
+      SslContext tls,
+      ClientConnections.Port port,
+      Function<ClientConnection, ChannelHandler> http) {
+    this.port = port;
     this.tls = tls;
     this.http = http;
   }
@@ -76,12 +74,7 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
 
   /** Closes every socket without resetting its streams. */
   void disconnectAll() {
-    for (var channel : channels) {
-      ChannelHandlerContext first = channel.pipeline().firstContext();
-      if (first != null) {
-        first.close();
-      }
-    }
+    port.all().forEach(ClientConnection::disconnect);
   }
 
   private final class Peek extends ByteToMessageDecoder {
@@ -90,13 +83,15 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
     /** gRPC starts its negotiation by one event; whoever really negotiates must get it. */
     private Object negotiation;
 
+    private ClientConnection connection;
+
     Peek(GrpcHttp2ConnectionHandler grpc) {
       this.grpc = grpc;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-      channels.add(context.channel());
+      connection = port.accept(context.channel());
       if (tls != null) {
         context.pipeline().addBefore(context.name(), null, tls.newHandler(context.alloc()));
       }
@@ -119,14 +114,14 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
       int signature = in.getUnsignedMedium(in.readerIndex());
       if (signature == HTTP_2) {
         context.pipeline().addAfter(context.name(), null, plaintext.newHandler(grpc));
-        context.fireUserEventTriggered(withSession(context));
+        context.fireUserEventTriggered(withAttributes(context));
         // What was read so far goes on to the next handler.
         context.pipeline().remove(this);
       } else if (isHttpMethod(signature)) {
         context
             .pipeline()
-            .addAfter(context.name(), "http", http.get())
-            .addAfter(context.name(), null, new HttpObjectAggregator(MAX_HTTP_BODY_BYTES))
+            .addAfter(context.name(), "http", http.apply(connection))
+            .addAfter(context.name(), null, new HttpServerExpectContinueHandler())
             .addAfter(context.name(), null, new HttpServerCodec())
             .remove(this);
       } else {
@@ -151,18 +146,17 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
       }
     }
 
-    /** The client's certificate may say which user it is. */
-    private Object withSession(ChannelHandlerContext context) {
-      SslHandler secured = context.pipeline().get(SslHandler.class);
-      if (secured == null) {
-        return negotiation;
-      }
+    /** Gives calls their connection, and the client's certificate, which may say who it is. */
+    private Object withAttributes(ChannelHandlerContext context) {
       ProtocolNegotiationEvent event = (ProtocolNegotiationEvent) negotiation;
-      return InternalProtocolNegotiationEvent.withAttributes(
-          event,
+      Attributes.Builder attributes =
           InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-              .set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession())
-              .build());
+              .set(GrpcStreams.KEY, GrpcStreams.install(connection, grpc));
+      SslHandler secured = context.pipeline().get(SslHandler.class);
+      if (secured != null) {
+        attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
+      }
+      return InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
     }
 
     private boolean isHttpMethod(int signature) {
@@ -179,9 +173,7 @@ final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotia
     }
 
     private void logGarbage(ChannelHandlerContext context, String problem) {
-      long now = System.nanoTime();
-      if (now - loggedNanos >= LOG_EVERY_NANOS) {
-        loggedNanos = now;
+      if (garbage.admits()) {
         log.warn(
             "closed a connection from {}, which {}", context.channel().remoteAddress(), problem);
       }

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.KvMachine;
 import dev.balsa.examples.kv.machine.RequestException;
+import dev.balsa.examples.kv.store.State;
 
 /**
  * How large the store may grow. Deleting and compacting go on in a full one: they are the way out,
@@ -11,10 +12,21 @@ import dev.balsa.examples.kv.machine.RequestException;
  *
  * @param machine whose store is measured
  * @param bytes the limit
+ * @param heapBytes the limit on its estimated heap, which many small keys reach first
  */
-record Quota(KvMachine machine, long bytes) {
+record Quota(KvMachine machine, long bytes, long heapBytes) {
   /** What a lease takes in a member's memory, about: clients can grant any number of them. */
   private static final long LEASE_BYTES = 400;
+
+  /**
+   * What a key takes beyond its footprint, including the tombstone that a delete must have room
+   * for.
+   */
+  private static final long KEY_BYTES = 128;
+
+  Quota(KvMachine machine, long bytes) {
+    this(machine, bytes, Long.MAX_VALUE);
+  }
 
   /**
    * Makes sure that there is room.
@@ -28,6 +40,10 @@ record Quota(KvMachine machine, long bytes) {
   }
 
   boolean isExceeded() {
-    return machine.state().footprint() + machine.leases().size() * LEASE_BYTES > bytes;
+    State state = machine.state();
+    long size = state.footprint() + machine.leases().size() * LEASE_BYTES;
+    // No key has a footprint below 96 bytes, so a small store needs no count.
+    return size > bytes
+        || (size > heapBytes / 3 && size + state.keyCount() * KEY_BYTES > heapBytes);
   }
 }

@@ -4,9 +4,11 @@ package dev.balsa.examples.kv.server;
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.machine.Backup;
 import dev.balsa.examples.kv.machine.KvError;
+import dev.balsa.examples.kv.machine.KvMachine;
 import dev.balsa.examples.kv.machine.MachineSnapshot;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.proto.SnapshotResponse;
+import dev.balsa.examples.kv.store.State;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.io.IOException;
@@ -28,12 +30,14 @@ final class SnapshotSender {
   /** A client that takes nothing for so long is given up: the past of its snapshot is kept. */
   private static final long PATIENCE_SECONDS = 60;
 
+  private static final long CHARGE_MILLIS = 200;
+
   private final Semaphore free = new Semaphore(MAX_AT_ONCE);
 
   /** To be called within the service's method. */
   void send(ServiceContext context, ServerCallStreamObserver<SnapshotResponse> client) {
     Context call = Context.current();
-    Pieces pieces = new Pieces(client);
+    Pieces pieces = new Pieces(client, context.machine());
     client.setOnReadyHandler(pieces::wake);
     client.setOnCancelHandler(pieces::wake);
     if (!free.tryAcquire()) {
@@ -44,6 +48,7 @@ final class SnapshotSender {
         new Thread(
             () -> {
               try {
+                pieces.sent = context.machine().state();
                 MachineSnapshot snapshot = context.machine().snapshot();
                 // With the state in hand: a member that joins gets keys and users all at once.
                 // No leader is asked, for a backup is needed most when there is none.
@@ -69,12 +74,20 @@ final class SnapshotSender {
   private static final class Pieces extends OutputStream {
     private final ServerCallStreamObserver<SnapshotResponse> client;
     private final byte[] piece = new byte[PIECE_BYTES];
+    private final CallBudget budget = CallBudget.current();
+    private final KvMachine machine;
     private int length;
+
+    /** The state that is being sent, and how much of it is charged. */
+    private State sent;
+
+    private long charged;
 
     /** How many bytes are still to come. */
     private long left;
 
-    Pieces(ServerCallStreamObserver<SnapshotResponse> client) {
+    Pieces(ServerCallStreamObserver<SnapshotResponse> client, KvMachine machine) {
+      this.machine = machine;
       this.client = client;
     }
 
@@ -116,15 +129,28 @@ final class SnapshotSender {
       length = 0;
     }
 
+    /** What the store has freed since the backup began stays in memory until the backup ends. */
+    private void chargeCompacted() throws IOException {
+      long kept = sent.bytesFreedBy(machine.state());
+      if (kept > charged) {
+        if (!budget.tryHold(kept - charged)) {
+          throw new InterruptedIOException("the backup keeps too much compacted data in memory");
+        }
+        charged = kept;
+      }
+    }
+
     private synchronized void awaitReady() throws IOException {
       long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-      while (!client.isReady()) {
+      chargeCompacted();
+      while (!client.isReady() || !budget.tryReserveResponse(length)) {
+        chargeCompacted();
         long millis = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
         if (client.isCancelled() || millis <= 0) {
           throw new InterruptedIOException("the client takes nothing");
         }
         try {
-          wait(millis);
+          wait(Math.min(millis, CHARGE_MILLIS));
         } catch (InterruptedException e) {
           throw new InterruptedIOException("stopped");
         }

@@ -1,33 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
+import dev.balsa.examples.kv.watch.EventBatch;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.SequenceInputStream;
 
 /**
  * A WatchResponse in two pieces, which read one after the other as one message: what is for one
  * watcher, and the events, which are shared by many.
  *
  * @param head the message without its events
- * @param events bytes among which the events are; not to be changed
- * @param from where they begin
- * @param to where they end
+ * @param events null for none
+ * @param from the position of the first event
+ * @param to the position after the last
  */
-record WatchMessage(byte[] head, byte[] events, int from, int to) {
-  private static final byte[] NONE = new byte[0];
-
+record WatchMessage(byte[] head, EventBatch events, int from, int to) {
   static WatchMessage of(byte[] head) {
-    return new WatchMessage(head, NONE, 0, 0);
+    return new WatchMessage(head, null, 0, 0);
   }
 
   int size() {
-    return head.length + to - from;
+    return head.length + (events == null ? 0 : events.end(to - 1) - events.end(from - 1));
   }
 
   /** Writes the pieces without putting them together before. */
@@ -45,26 +44,45 @@ record WatchMessage(byte[] head, byte[] events, int from, int to) {
       };
 
   /** The bytes, for gRPC: which takes them by {@link #drainTo}, in the ordinary case. */
-  private static final class Stream extends SequenceInputStream implements Drainable, KnownLength {
+  private static final class Stream extends InputStream implements Drainable, KnownLength {
     private final WatchMessage message;
+    private ByteArrayInputStream copy;
 
     Stream(WatchMessage message) {
-      super(
-          new ByteArrayInputStream(message.head),
-          new ByteArrayInputStream(message.events, message.from, message.to - message.from));
       this.message = message;
     }
 
     @Override
     public int drainTo(OutputStream target) throws IOException {
       target.write(message.head);
-      target.write(message.events, message.from, message.to - message.from);
+      if (message.events != null) {
+        message.events.writeTo(target, message.from, message.to);
+      }
       return message.size();
     }
 
     @Override
+    public int read() throws IOException {
+      return copy().read();
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      return copy().read(bytes, offset, length);
+    }
+
+    private InputStream copy() throws IOException {
+      if (copy == null) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.size());
+        drainTo(bytes);
+        copy = new ByteArrayInputStream(bytes.toByteArray());
+      }
+      return copy;
+    }
+
+    @Override
     public int available() {
-      return message.size();
+      return copy == null ? message.size() : copy.available();
     }
   }
 }

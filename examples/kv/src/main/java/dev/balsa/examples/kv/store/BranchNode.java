@@ -76,6 +76,9 @@ final class BranchNode extends Node {
       System.arraycopy(children, i + 1, children, i, size - i);
       separators[size] = null;
       children[size] = null;
+    } else {
+      // The separator may be the removed key, which would stay reachable outside the quota.
+      separators[i] = child.lowestKey();
     }
   }
 

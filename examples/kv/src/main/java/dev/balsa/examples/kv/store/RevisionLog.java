@@ -81,9 +81,14 @@ public final class RevisionLog {
   RevisionLog startingAt(long revision) {
     int first = start + positionOf(revision);
     int dropped = first / CHUNK;
-    return new RevisionLog(
-        Arrays.copyOfRange(chunks, dropped, chunks.length),
-        first - dropped * CHUNK,
-        end - dropped * CHUNK);
+    KeyVersion[][] kept = Arrays.copyOfRange(chunks, dropped, chunks.length);
+    int newStart = first - dropped * CHUNK;
+    if (newStart > 0) {
+      // The slots before the start would keep compacted values reachable, outside the quota. Older
+      // views still read them, so they are cleared in a copy.
+      kept[0] = kept[0].clone();
+      Arrays.fill(kept[0], 0, newStart, null);
+    }
+    return new RevisionLog(kept, newStart, end - dropped * CHUNK);
   }
 }

@@ -28,8 +28,20 @@ public final class State {
   private final long compactRevision;
   private final RevisionLog log;
   private final long footprint;
+  private final long freedBytes;
 
   State(KeyTree tree, long revision, long compactRevision, RevisionLog log, long footprint) {
+    this(tree, revision, compactRevision, log, footprint, 0);
+  }
+
+  State(
+      KeyTree tree,
+      long revision,
+      long compactRevision,
+      RevisionLog log,
+      long footprint,
+      long freedBytes) {
+    this.freedBytes = freedBytes;
     this.tree = tree;
     this.revision = revision;
     this.compactRevision = compactRevision;
@@ -55,6 +67,13 @@ public final class State {
   /** What the data is taken to occupy, in bytes. */
   public long footprint() {
     return footprint;
+  }
+
+  /** At most how many bytes this state keeps reachable that a later one has freed. */
+  public long bytesFreedBy(State later) {
+    long freed = later.freedBytes - freedBytes;
+    // The count starts again when a snapshot is restored.
+    return freed < 0 ? footprint : Math.min(footprint, freed);
   }
 
   /** How many keys there are. */

@@ -21,6 +21,7 @@ public final class Writer {
   private long revision;
   private long compactRevision;
   private long footprint;
+  private long freedBytes;
 
   /** How many writes the running transaction has made. */
   private int changes;
@@ -194,7 +195,7 @@ public final class Writer {
       throw new IllegalStateException("a transaction is still open: it must be committed");
     }
     flushLog();
-    return new State(tree.tree(), revision, compactRevision, log, footprint);
+    return new State(tree.tree(), revision, compactRevision, log, footprint, freedBytes);
   }
 
   boolean trim(int maxWrites) {
@@ -235,7 +236,7 @@ public final class Writer {
       int seen = last - next;
       for (; next < last; next++) {
         byte[] key = cut.get(next).key();
-        if (done.add(ByteBuffer.wrap(key))) {
+        if (!done.contains(ByteBuffer.wrap(key))) {
           trim(key);
         }
       }
@@ -248,10 +249,16 @@ public final class Writer {
         return;
       }
       History left = history.compacted(compactRevision);
+      // Only long histories are remembered: a set of all keys would be as large as the store.
+      if (left != null && left.older() != null && left.older().older() != null) {
+        done.add(ByteBuffer.wrap(key));
+      }
       if (left == history) {
         return;
       }
-      footprint -= history.footprint() - (left == null ? 0 : left.footprint());
+      long freed = history.footprint() - (left == null ? 0 : left.footprint());
+      footprint -= freed;
+      freedBytes += freed;
       if (left == null) {
         tree.remove(key);
       } else {

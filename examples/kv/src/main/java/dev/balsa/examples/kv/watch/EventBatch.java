@@ -7,7 +7,9 @@ import dev.balsa.examples.kv.proto.Event;
 import dev.balsa.examples.kv.proto.WatchResponse;
 import dev.balsa.examples.kv.store.KeyVersion;
 import dev.balsa.examples.kv.store.State;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.List;
 
@@ -18,11 +20,17 @@ import java.util.List;
  * <p><b>Threads.</b> The hub's alone; the bytes may be read by any.
  */
 public final class EventBatch {
+  /** A larger batch, which is one large revision, is encoded for each watcher as it is sent. */
+  private static final int MAX_SHARED_BYTES = 4 << 20;
+
+  private static final int MAX_SHARED_EVENTS = 1 << 14;
+
   private final List<KeyVersion> writes;
   private final State state;
   private final boolean withPrevious;
   private byte[] encoded;
   private int[] ends;
+  private long size;
 
   /**
    * A batch.
@@ -50,28 +58,66 @@ public final class EventBatch {
    * The events as they stand in a {@link WatchResponse}, one after the other. Not to be changed.
    */
   public byte[] encoded() {
-    if (encoded == null) {
-      encode();
+    measure();
+    if (encoded != null) {
+      return encoded;
     }
-    return encoded;
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(Math.toIntExact(size));
+    try {
+      writeTo(bytes, 0, writes.size());
+    } catch (IOException e) {
+      throw new UncheckedIOException("writing to memory cannot fail", e);
+    }
+    return bytes.toByteArray();
   }
 
-  /** Where in {@link #encoded} the event at this position ends. */
+  /** The length of {@link #encoded}. */
+  public long size() {
+    measure();
+    return size;
+  }
+
+  /** Where in {@link #encoded} the event at this position ends; 0 for position -1. */
   public int end(int position) {
-    encoded();
-    return ends[position];
+    measure();
+    return position < 0 ? 0 : ends[position];
   }
 
-  private void encode() {
-    Event[] events = new Event[writes.size()];
-    ends = new int[events.length];
-    int size = 0;
-    for (int i = 0; i < events.length; i++) {
-      events[i] = event(writes.get(i));
-      size += CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, events[i]);
-      ends[i] = size;
+  /** Writes the encoded events from position {@code from} up to, but without, {@code to}. */
+  public void writeTo(OutputStream target, int from, int to) throws IOException {
+    measure();
+    if (encoded != null) {
+      target.write(encoded, end(from - 1), end(to - 1) - end(from - 1));
+      return;
     }
-    byte[] bytes = new byte[size];
+    CodedOutputStream out = CodedOutputStream.newInstance(target);
+    for (KeyVersion write : writes.subList(from, to)) {
+      out.writeMessage(WatchResponse.EVENTS_FIELD_NUMBER, event(write));
+    }
+    out.flush();
+  }
+
+  private void measure() {
+    if (ends != null) {
+      return;
+    }
+    ends = new int[writes.size()];
+    Event[] events = ends.length <= MAX_SHARED_EVENTS ? new Event[ends.length] : null;
+    for (int i = 0; i < ends.length; i++) {
+      Event event = event(writes.get(i));
+      size += CodedOutputStream.computeMessageSize(WatchResponse.EVENTS_FIELD_NUMBER, event);
+      ends[i] = (int) Math.min(size, Integer.MAX_VALUE);
+      if (events != null) {
+        events[i] = event;
+      }
+    }
+    if (events != null && size <= MAX_SHARED_BYTES) {
+      encoded = encode(events);
+    }
+  }
+
+  private byte[] encode(Event[] events) {
+    byte[] bytes = new byte[(int) size];
     CodedOutputStream out = CodedOutputStream.newInstance(bytes);
     try {
       for (Event event : events) {
@@ -80,7 +126,7 @@ public final class EventBatch {
     } catch (IOException e) {
       throw new UncheckedIOException("the size was computed by the same code", e);
     }
-    encoded = bytes;
+    return bytes;
   }
 
   private Event event(KeyVersion write) {

@@ -41,6 +41,14 @@ public final class WatchHub {
   /** How many writes are looked at in a turn for watchers that are behind, all together. */
   private static final int MAX_LOOKED_AT = 1 << 16;
 
+  /** So many bytes of events count as one write looked at, which bounds what a turn encodes. */
+  private static final int BYTES_PER_WRITE = 128;
+
+  /**
+   * How many events are collected in a turn. Groups with more fall behind, and are served singly.
+   */
+  private static final int MAX_COLLECTED = 1 << 20;
+
   private final Supplier<State> states;
   private final LongSupplier nanos;
   private final WatchProgress progress;
@@ -127,6 +135,11 @@ public final class WatchHub {
   /** A compaction comes after this state. */
   public void onCompacting(State before) {
     beforeCompactions.add(before);
+  }
+
+  /** Compacted versions were freed. The next turn drops the older states that still have them. */
+  public void onTrimmed() {
+    onWork.run();
   }
 
   /**
@@ -224,14 +237,18 @@ public final class WatchHub {
     }
     Set<WatchGroup> touched = new LinkedHashSet<>();
     RevisionLog writes = state.log();
+    int[] collected = {0};
     for (int i = writes.positionOf(from); i < writes.size(); i++) {
       KeyVersion write = writes.get(i);
       index.find(
           write.key(),
           group -> {
-            if (!group.upToDate.isEmpty()
-                && group.filter.admits(write)
-                && group.take(write, state)) {
+            if (group.upToDate.isEmpty() || !group.filter.admits(write)) {
+              return;
+            }
+            if (++collected[0] > MAX_COLLECTED) {
+              fallBehind(group, from);
+            } else if (group.take(write, state)) {
               touched.add(group);
             }
           });
@@ -241,7 +258,7 @@ public final class WatchHub {
 
   private void tell(Watcher watcher, List<EventBatch> batches) {
     for (EventBatch batch : batches) {
-      if (!watcher.stream.sink.isReady()) {
+      if (!watcher.stream.sink.isReady() || !watcher.stream.sink.tryReserve(batch::size)) {
         fallBehind(watcher, batch.writes().get(0).modRevision());
         return;
       }
@@ -286,15 +303,21 @@ public final class WatchHub {
       Watcher watcher = turns.poll();
       if (watcher.next > seen.revision()) {
         catchUpIfDue(watcher);
-      } else if (behind.contains(watcher) && watcher.stream.sink.isReady()) {
+      } else if (behind.contains(watcher) && hasRoom(watcher)) {
         behind.remove(watcher);
         budget -= 1 + serve(watcher);
         read.add(watcher.group);
-        isMore |= behind.contains(watcher);
+        isMore |= behind.contains(watcher) && watcher.awaitedBytes == 0;
       }
     }
     read.forEach(WatchGroup::forgetPieces);
     return isMore || !turns.isEmpty();
+  }
+
+  private static boolean hasRoom(Watcher watcher) {
+    WatchSink sink = watcher.stream.sink;
+    return sink.isReady()
+        && (watcher.awaitedBytes == 0 || sink.tryReserve(() -> watcher.awaitedBytes));
   }
 
   /** One that begins in the future is up to date when that is what comes next. */
@@ -321,16 +344,24 @@ public final class WatchHub {
       return 0;
     }
     WatchGroup.Piece piece = watcher.group.read(watcher.next, seen);
+    EventBatch batch = piece.batch();
+    int work = piece.lookedAt() + (batch == null ? 0 : (int) (batch.size() / BYTES_PER_WRITE));
+    if (batch != null && !watcher.stream.sink.tryReserve(batch::size)) {
+      watcher.awaitedBytes = batch.size();
+      behind.add(watcher);
+      return work;
+    }
+    watcher.awaitedBytes = 0;
     watcher.next = piece.next();
     if (watcher.next > seen.revision()) {
       catchUp(watcher);
     } else {
       behind.add(watcher);
     }
-    if (piece.batch() != null) {
-      guard(watcher.stream, () -> maybeTell(watcher, piece.batch()));
+    if (batch != null) {
+      guard(watcher.stream, () -> maybeTell(watcher, batch));
     }
-    return piece.lookedAt();
+    return work;
   }
 
   void create(WatchStream stream, WatchCreation creation) {

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.watch;
 
 import dev.balsa.examples.kv.store.KeyRange;
+import java.util.function.LongSupplier;
 
 /**
  * Where the answers of one {@link WatchStream} go. They are to arrive in the order of the calls.
@@ -13,6 +14,16 @@ public interface WatchSink {
    * Whether there is room for events. If not, {@link WatchHub#wake} is to be called when there is.
    */
   boolean isReady();
+
+  /**
+   * Reserves memory for the next events, in place of an earlier reservation. If there is none, the
+   * watcher falls behind, and {@link WatchHub#wake} is to be called when there may be.
+   *
+   * @param bytes computes their encoded size
+   */
+  default boolean tryReserve(LongSupplier bytes) {
+    return true;
+  }
 
   /**
    * A watcher was made.

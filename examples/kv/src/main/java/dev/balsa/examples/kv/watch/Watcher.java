@@ -14,6 +14,9 @@ final class Watcher {
    */
   long next;
 
+  /** The size of the events at {@link #next} if there was no memory for them, otherwise 0. */
+  long awaitedBytes;
+
   /** Whether it was told everything; then the hub finds it by its group. */
   boolean isUpToDate;
 
