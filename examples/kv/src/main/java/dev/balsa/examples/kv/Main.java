@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.concurrent.CompletionException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
@@ -46,6 +47,7 @@ public final class Main {
       ServerCommand command = parser.getCommand();
       config = command.call();
       setUpLogging(command.logLevel());
+      command.warnings(System.getenv()).forEach(LoggerFactory.getLogger(Main.class)::warn);
     } catch (ParameterException e) {
       System.err.println("balsa-kv: " + e.getMessage());
       System.err.println("balsa-kv --help lists the flags");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server;
 
-import dev.balsa.examples.kv.machine.Command;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
@@ -31,6 +30,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private final ServiceContext context;
   private final LeaderWatch leaderWatch;
   private final Renewals renewals;
+  private final LeaseRenewer renewer;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> client;
 
   /** Its own renewals that were not answered yet. */
@@ -63,6 +63,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.context = context;
     this.leaderWatch = leaderWatch;
     this.renewals = renewals;
+    this.renewer = new LeaseRenewer(context);
     this.client = client;
   }
 
@@ -81,22 +82,20 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   @Override
   public void onNext(LeaseKeepAliveRequest request) {
     AtomicInteger all = begin();
-    context
-        .requests()
-        .propose(
-            Command.of(request),
-            new Requests.Outcome() {
-              @Override
-              public void onResult(Result result) {
-                answer((Result.Leased) result, all);
-              }
+    renewer.propose(
+        request,
+        new Requests.Outcome() {
+          @Override
+          public void onResult(Result result) {
+            answer((Result.Leased) result, all);
+          }
 
-              @Override
-              public void onError(KvError error) {
-                end(all);
-                fail(error == KvError.TIMED_OUT && isWithoutLeader() ? KvError.NO_LEADER : error);
-              }
-            });
+          @Override
+          public void onError(KvError error) {
+            end(all);
+            fail(error == KvError.TIMED_OUT && isWithoutLeader() ? KvError.NO_LEADER : error);
+          }
+        });
   }
 
   /** Another member leads: what the last one has not answered counts no more. */

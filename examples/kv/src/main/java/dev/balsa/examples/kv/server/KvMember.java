@@ -43,9 +43,6 @@ public final class KvMember implements AutoCloseable {
 
   private static final int MAX_BACKGROUND_TASKS = 1_024;
 
-  /** How many passwords may wait to be checked: more would take longer than clients wait. */
-  private static final int MAX_PASSWORDS = 64;
-
   /** How many election timeouts a change of the members waits for a leader. */
   private static final int CHANGE_ELECTIONS = 4;
 
@@ -99,7 +96,8 @@ public final class KvMember implements AutoCloseable {
     timerThread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     Timer timer = (millis, task) -> timerThread.schedule(task, millis, TimeUnit.MILLISECONDS);
     ThreadPoolExecutor background = oneThread("kv-background", MAX_BACKGROUND_TASKS);
-    ThreadPoolExecutor passwords = oneThread("kv-passwords", MAX_PASSWORDS);
+    ThreadPoolExecutor passwords =
+        PasswordQueue.threads(Runtime.getRuntime().availableProcessors());
     MachineParts parts =
         new MachineParts(timer, System::nanoTime, config.election(), config.watchProgress());
     KvMachine machine = parts.machine;
@@ -135,7 +133,11 @@ public final class KvMember implements AutoCloseable {
             machine,
             replica,
             new Requests(replica, timer, System::nanoTime, config.requestTimeout()),
-            new Callers(machine::accounts, System::currentTimeMillis, config.tokenLife()),
+            new Callers(
+                machine::accounts,
+                System::currentTimeMillis,
+                config.tokenLife(),
+                config.tls().isCommonNameUser()),
             quota(config, budget, machine),
             parts.cleaner,
             background);
@@ -291,6 +293,7 @@ public final class KvMember implements AutoCloseable {
                       .inboxBytes(budget.proposalBytes())
                       .maxUncommittedBytes(budget.proposalBytes())
                       .entryCacheBytes(budget.entryCacheBytes())
+                      .trailingEntries(config.catchupEntries())
                       .applyOnLoop(true)
                       .snapshotEvery(config.snapshotCount())
                       .snapshotEveryBytes(config.snapshotBytes())
@@ -307,6 +310,7 @@ public final class KvMember implements AutoCloseable {
     Lessor lessor =
         new Lessor(
             parts.leaseClock,
+            id -> parts.machine.leases().keys(id).size(),
             () -> context.replica().status().role() == RoleType.LEADER,
             command -> context.replica().propose(command));
     timer.every(LEASE_TICK_MILLIS, lessor::tick);

@@ -24,6 +24,7 @@ import dev.balsa.examples.kv.proto.RangeResponse;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.proto.TxnResponse;
 import dev.balsa.examples.kv.store.State;
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 
@@ -272,6 +273,18 @@ final class KvService extends KVGrpc.KVImplBase {
 
   @Override
   public void compact(CompactionRequest request, StreamObserver<CompactionResponse> client) {
+    Context call = Context.current();
+    context.withFreshAccess(
+        client,
+        access -> {
+          // Not in apply, where any user's Compact must go on succeeding: logs contain such.
+          access.checkFull();
+          call.run(() -> proposeCompact(request, client));
+        });
+  }
+
+  private void proposeCompact(
+      CompactionRequest request, StreamObserver<CompactionResponse> client) {
     context.proposeThen(
         Command.of(request),
         client,

@@ -147,6 +147,7 @@ final class MemberMetrics {
         "etcd_server_is_learner",
         "Whether this member does not vote.",
         status.membership().learners().contains(context.memberId()));
+    gauge(all, "balsa_raft_term", "This member's Raft term.", status.hardState().term());
     counter(all, "etcd_server_leader_changes_seen", "Changes of the leader.", leaderChanges.count);
     counter(
         all,
@@ -207,12 +208,12 @@ final class MemberMetrics {
         all,
         "etcd_mvcc_db_total_size_in_bytes",
         "What the store is taken to occupy.",
-        state.footprint());
+        MaintenanceService.dbSize(state));
     gauge(
         all,
         "etcd_mvcc_db_total_size_in_use_in_bytes",
         "The same: what is not in use is given back.",
-        state.footprint());
+        MaintenanceService.dbSize(state));
     gauge(
         all,
         "etcd_server_quota_backend_bytes",

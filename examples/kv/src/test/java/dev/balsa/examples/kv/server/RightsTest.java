@@ -28,7 +28,9 @@ import dev.balsa.examples.kv.proto.Event;
 import dev.balsa.examples.kv.proto.HashRequest;
 import dev.balsa.examples.kv.proto.LeaderRequest;
 import dev.balsa.examples.kv.proto.LeaseGrantRequest;
+import dev.balsa.examples.kv.proto.LeaseGrpc;
 import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
+import dev.balsa.examples.kv.proto.LeaseKeepAliveResponse;
 import dev.balsa.examples.kv.proto.LeaseLeasesRequest;
 import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
 import dev.balsa.examples.kv.proto.LockRequest;
@@ -37,6 +39,7 @@ import dev.balsa.examples.kv.proto.MemberAddRequest;
 import dev.balsa.examples.kv.proto.MemberPromoteRequest;
 import dev.balsa.examples.kv.proto.MoveLeaderRequest;
 import dev.balsa.examples.kv.proto.Permission;
+import dev.balsa.examples.kv.proto.PermissionOfRole;
 import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
@@ -53,10 +56,12 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
+import io.grpc.stub.StreamObserver;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -217,6 +222,120 @@ class RightsTest {
     assertFails(
         KvError.USER_EMPTY,
         () -> member.kv.compact(CompactionRequest.newBuilder().setRevision(revision).build()));
+  }
+
+  /** Adds a user whose only permission is for one key. */
+  private void addUser(String name, Permission.Type type, String key) {
+    change(AccountChange.newBuilder().setAddRole(name));
+    change(
+        AccountChange.newBuilder()
+            .setGrantPermission(
+                PermissionOfRole.newBuilder()
+                    .setRole(name)
+                    .setPermission(Permission.newBuilder().setPermType(type).setKey(bytes(key)))));
+    change(
+        AccountChange.newBuilder().setAddUser(Account.newBuilder().setName(name).addRoles(name)));
+  }
+
+  /** Lease 1 with one key, and users who may read it, write it, or neither. */
+  private void enableWithALease() {
+    member.lease.leaseGrant(LeaseGrantRequest.newBuilder().setID(1).setTTL(9_000).build());
+    member.kv.put(putRequest("a", "1").setLease(1).build());
+    addUser("reader", Permission.Type.READ, "a");
+    addUser("writer", Permission.Type.WRITE, "a");
+    addUser("other", Permission.Type.READWRITE, "b");
+    enable();
+  }
+
+  @Test
+  void onlyAnAdministratorCompactsButStoredCompactionsOfOthersStillApply() {
+    member.put("b", "1");
+    enableWithALease();
+    CompactionRequest.Builder request = CompactionRequest.newBuilder().setRevision(2);
+    assertFails(KvError.PERMISSION_DENIED, () -> as("other", member.kv).compact(request.build()));
+    assertThat(member.machine.state().compactRevision()).isZero();
+    as("alice", member.kv).compact(request.build());
+    assertThat(member.machine.state().compactRevision()).isEqualTo(2);
+    member.replica.propose(Command.by(user("other"), Command.of(request.setRevision(3).build())));
+    assertThat(member.machine.state().compactRevision()).isEqualTo(3);
+  }
+
+  @Test
+  void aMemberThatIsBehindCompactsForNoFormerAdministrator() {
+    member.put("a", "1");
+    enable();
+    var alice = as("alice", member.kv);
+    RoleOfUser.Builder role = RoleOfUser.newBuilder().setUser("alice").setRole("root");
+    member.replica.missed.add(
+        Command.by(
+            user("root"), Command.of(AccountChange.newBuilder().setRevokeRole(role).build())));
+    assertFails(
+        KvError.PERMISSION_DENIED,
+        () -> alice.compact(CompactionRequest.newBuilder().setRevision(2).build()));
+  }
+
+  @Test
+  void listingLeasesNeedsReadPermissionForTheirKeys() {
+    enableWithALease();
+    LeaseLeasesRequest list = LeaseLeasesRequest.getDefaultInstance();
+    assertThat(as("reader", member.lease).leaseLeases(list).getLeasesCount()).isEqualTo(1);
+    assertFails(KvError.PERMISSION_DENIED, () -> as("writer", member.lease).leaseLeases(list));
+    assertFails(KvError.PERMISSION_DENIED, () -> as("other", member.lease).leaseLeases(list));
+  }
+
+  /** A keep-alive stream that notes each time to live, or the error that ends it. */
+  private static Runnable renewing(LeaseGrpc.LeaseStub stub, List<String> answers) {
+    StreamObserver<LeaseKeepAliveRequest> stream =
+        stub.leaseKeepAlive(
+            new StreamObserver<>() {
+              @Override
+              public void onNext(LeaseKeepAliveResponse reply) {
+                answers.add(Long.toString(reply.getTTL()));
+              }
+
+              @Override
+              public void onError(Throwable failure) {
+                answers.add(Status.fromThrowable(failure).getDescription());
+              }
+
+              @Override
+              public void onCompleted() {}
+            });
+    return () -> stream.onNext(LeaseKeepAliveRequest.newBuilder().setID(1).build());
+  }
+
+  @Test
+  void renewingALeaseNeedsWritePermissionForItsKeys() {
+    enableWithALease();
+    long granted = member.machine.leases().get(1).renewedAt();
+    List<String> answers = new ArrayList<>();
+    renewing(member.asyncLease, answers).run();
+    renewing(as("reader", member.asyncLease), answers).run();
+    assertThat(answers)
+        .containsExactly("etcdserver: user name is empty", "etcdserver: permission denied");
+    assertThat(member.machine.leases().get(1).renewedAt()).isEqualTo(granted);
+
+    answers.clear();
+    Runnable writer = renewing(as("writer", member.asyncLease), answers);
+    writer.run();
+    member.timer.advance(ServiceFixture.TOKEN_LIFE.toMillis() + 1);
+    writer.run();
+    change(AccountChange.newBuilder().setDeleteRole("writer"));
+    writer.run();
+    assertThat(answers).containsExactly("9000", "9000", "etcdserver: permission denied");
+  }
+
+  @Test
+  void aMemberThatIsBehindCatchesUpBeforeItRefusesARenewal() {
+    enableWithALease();
+    List<String> answers = new ArrayList<>();
+    Runnable other = renewing(as("other", member.asyncLease), answers);
+    RoleOfUser.Builder role = RoleOfUser.newBuilder().setUser("other").setRole("writer");
+    member.replica.missed.add(
+        Command.by(
+            user("root"), Command.of(AccountChange.newBuilder().setGrantRole(role).build())));
+    other.run();
+    assertThat(answers).containsExactly("9000");
   }
 
   @Test
