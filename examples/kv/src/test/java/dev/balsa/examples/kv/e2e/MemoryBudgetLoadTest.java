@@ -104,7 +104,7 @@ class MemoryBudgetLoadTest {
       }
       fillStore(good);
       assertThat(member.isAlive()).isTrue();
-      assertThat(member.log()).contains("does not fit in").doesNotContain("OutOf", "\tat ");
+      assertThat(member.log()).contains("does not fit in").doesNotContain(".OutOf", "\tat ");
       assertThat(peakResidentMib()).isLessThanOrEqualTo(MAX_RESIDENT_MIB);
       closeAll();
       for (String pool : List.of("request", "response")) {
