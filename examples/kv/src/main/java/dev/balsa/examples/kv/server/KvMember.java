@@ -169,7 +169,18 @@ public final class KvMember implements AutoCloseable {
               connections.metricsPort,
               connection -> new HttpRequests(context, metrics::text, connection));
       ClientPort clientPort =
-          serve(config, tls, loops, node, context, passwords, parts, metrics, connections, timer);
+          serve(
+              config,
+              tls,
+              loops,
+              node,
+              transport,
+              context,
+              passwords,
+              parts,
+              metrics,
+              connections,
+              timer);
       keepHouse(config, context, parts, timer);
       new Introduction(config, context, timer).start();
       standing.start(replica);
@@ -323,6 +334,7 @@ public final class KvMember implements AutoCloseable {
       MemberTls tls,
       MemberLoops loops,
       RaftNode<Result> node,
+      NettyTransport transport,
       ServiceContext context,
       Executor passwords,
       MachineParts parts,
@@ -347,7 +359,8 @@ public final class KvMember implements AutoCloseable {
             new LockService(context, parts.watches.hub(), terms),
             new ElectionService(context, parts.watches.hub(), terms, leaderWatch),
             new ClusterService(
-                context, changes, new LeaderCalls(tls, config.requestTimeout()), tokens),
+                    context, changes, new LeaderCalls(tls, config.requestTimeout()), tokens)
+                .forwardingWith(new ChangeForwarder(transport, config.requestTimeout())),
             new MaintenanceService(context),
             new FeaturesService(context, node::raiseFeatureLevel),
             new AuthService(context, tokens, passwords),

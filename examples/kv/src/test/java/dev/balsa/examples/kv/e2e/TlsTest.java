@@ -26,7 +26,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members on three addresses, each with a certificate for its own, and stock clients. */
+/**
+ * Three members on three addresses, each with a certificate for its own, and stock clients. Clients
+ * have a CA of their own, so members cannot call each other's client ports.
+ */
 @Tag("e2e")
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -35,18 +38,19 @@ class TlsTest {
 
   @TempDir private static Path home;
   private static final List<MemberProcess> MEMBERS = new ArrayList<>();
-  private static X509Bundle authority;
 
   @BeforeAll
   static void start() throws Exception {
     Shell.require("etcdctl", "etcd-client");
-    authority = builder("authority").setIsCertificateAuthority(true).buildSelfSigned();
+    X509Bundle authority = builder("authority").setIsCertificateAuthority(true).buildSelfSigned();
+    X509Bundle clients = builder("clients").setIsCertificateAuthority(true).buildSelfSigned();
+    Files.writeString(home.resolve("clients-ca.crt"), clients.getCertificatePEM());
     Files.writeString(home.resolve("ca.crt"), authority.getCertificatePEM());
-    issue("client", builder("client"));
+    issue("client", builder("client"), clients);
     for (int number = 1; number <= 3; number++) {
       MemberProcess member = new MemberProcess(number, home, MemberProcess.program());
       MEMBERS.add(member);
-      issue(member.name(), builder(member.name()).addSanIpAddress(host(member)));
+      issue(member.name(), builder(member.name()).addSanIpAddress(host(member)), authority);
     }
     MEMBERS.forEach(member -> start(member, member.name()));
     MEMBERS.forEach(TlsTest::awaitServing);
@@ -61,7 +65,8 @@ class TlsTest {
     return new CertificateBuilder().ecp256().subject("CN=" + name);
   }
 
-  private static void issue(String name, CertificateBuilder builder) throws Exception {
+  private static void issue(String name, CertificateBuilder builder, X509Bundle authority)
+      throws Exception {
     X509Bundle bundle = builder.buildIssuedBy(authority);
     Files.writeString(home.resolve(name + ".crt"), bundle.getCertificatePathPEM());
     Files.writeString(home.resolve(name + ".key"), bundle.getPrivateKeyPEM());
@@ -88,7 +93,7 @@ class TlsTest {
             "--listen-client-urls=" + clientUrl(member),
             "--cert-file=" + home.resolve(member.name() + ".crt"),
             "--key-file=" + home.resolve(member.name() + ".key"),
-            "--trusted-ca-file=" + home.resolve("ca.crt"),
+            "--trusted-ca-file=" + home.resolve("clients-ca.crt"),
             "--client-cert-auth",
             "--listen-peer-urls=" + peerUrl(member),
             "--peer-cert-file=" + home.resolve(peerCertificate + ".crt"),
@@ -161,7 +166,12 @@ class TlsTest {
           etcdctl(member, "member", "add", "new", "--learner", "--peer-urls=https://127.0.0.9:1")
               .succeeds()
               .out();
-      etcdctl(member, "member", "remove", added.trim().split("\\s+")[1]).succeeds();
+      String id = added.trim().split("\\s+")[1];
+      etcdctl(member, "member", "update", id, "--peer-urls=https://127.0.0.9:2").succeeds();
+      assertThat(etcdctl(member, "member", "list").succeeds().out()).contains("127.0.0.9:2");
+      assertThat(etcdctl(member, "member", "promote", id).fails(1).err())
+          .contains("in sync with leader");
+      etcdctl(member, "member", "remove", id).succeeds();
     }
   }
 
