@@ -36,6 +36,7 @@ import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
 import dev.balsa.examples.kv.proto.LockRequest;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.MemberAddRequest;
+import dev.balsa.examples.kv.proto.MemberListRequest;
 import dev.balsa.examples.kv.proto.MemberPromoteRequest;
 import dev.balsa.examples.kv.proto.MoveLeaderRequest;
 import dev.balsa.examples.kv.proto.Permission;
@@ -45,6 +46,7 @@ import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.RequestOp;
 import dev.balsa.examples.kv.proto.RoleOfUser;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
+import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.proto.TxnRequest;
 import dev.balsa.examples.kv.proto.WatchCreateRequest;
 import dev.balsa.raft.model.Refusal;
@@ -336,6 +338,23 @@ class RightsTest {
             user("root"), Command.of(AccountChange.newBuilder().setGrantRole(role).build())));
     other.run();
     assertThat(answers).containsExactly("9000");
+  }
+
+  @Test
+  void statusAlarmsAndMembersAreForAnyUser() {
+    change(AccountChange.newBuilder().setAddUser(Account.newBuilder().setName("other")));
+    enable();
+    StatusRequest status = StatusRequest.getDefaultInstance();
+    AlarmRequest alarms = AlarmRequest.getDefaultInstance();
+    assertFails(KvError.USER_EMPTY, () -> member.maintenance.status(status));
+    assertFails(KvError.USER_EMPTY, () -> member.maintenance.alarm(alarms));
+    assertThat(as("other", member.maintenance).status(status).getLeader()).isPositive();
+    assertThat(as("other", member.maintenance).alarm(alarms).getAlarmsList()).isEmpty();
+    for (boolean isLinearizable : List.of(false, true)) {
+      var list = MemberListRequest.newBuilder().setLinearizable(isLinearizable).build();
+      assertFails(KvError.USER_EMPTY, () -> member.cluster.memberList(list));
+      assertThat(as("other", member.cluster).memberList(list).getMembersCount()).isEqualTo(1);
+    }
   }
 
   @Test
