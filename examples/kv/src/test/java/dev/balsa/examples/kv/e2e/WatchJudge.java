@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Has {@link WatchCheck} judge what watches of real members were told. */
-final class WatchJudge {
+public final class WatchJudge {
   private static final long FIRST_REVISION = 2;
 
   private final List<Version> written = new ArrayList<>();
@@ -58,10 +58,7 @@ final class WatchJudge {
     List<Message> messages = new ArrayList<>();
     for (WatchResponse said : part.said()) {
       if (!said.getCreated() && !said.getCanceled()) {
-        messages.add(
-            new Message(
-                said.getHeader().getRevision(),
-                said.getEventsList().stream().map(WatchJudge::event).toList()));
+        messages.add(message(said));
       }
     }
     RecordedWatch.Interest interest = part.interest();
@@ -69,6 +66,13 @@ final class WatchJudge {
         version -> interest.includes(version.key(), version.value() != null),
         part.start(),
         messages);
+  }
+
+  /** Events or a progress notification, as the checker takes them. */
+  public static Message message(WatchResponse response) {
+    return new Message(
+        response.getHeader().getRevision(),
+        response.getEventsList().stream().map(WatchJudge::event).toList());
   }
 
   private static WatchCheck.Event event(Event event) {
