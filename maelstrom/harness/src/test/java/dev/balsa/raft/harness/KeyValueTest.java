@@ -2,6 +2,7 @@
 package dev.balsa.raft.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
@@ -11,6 +12,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /**
@@ -19,6 +22,8 @@ import picocli.CommandLine;
 @Tag("e2e")
 @Timeout(300)
 class KeyValueTest {
+  private static final int ATTEMPTS = 4;
+
   @TempDir private Path store;
 
   private int run(CommandLine line, String arguments) throws Exception {
@@ -39,6 +44,42 @@ class KeyValueTest {
     assertThat(code).as(results.toPrettyString()).isZero();
     assertThat(results.get("nemesis")).as("valid? and the three").hasSize(4);
     assertThat(results.at("/workload/final-reads").asInt()).isEqualTo(3);
+  }
+
+  /**
+   * An isolated member misses entries that the leader then drops, so it installs a snapshot while
+   * its clients stay connected. On a slow machine a run may show too little; that is tried again,
+   * but an invalid run never is.
+   */
+  @ParameterizedTest
+  @ValueSource(strings = {"auth", "lease", "lock", "watch"})
+  void isValidWhileRunningMembersInstallSnapshots(String workload) throws Exception {
+    JsonNode results = null;
+    for (int seed = 1; seed <= ATTEMPTS; seed++) {
+      int code =
+          run(
+              Main.commandLine(),
+              "-w %s --seed %d --time-limit %d".formatted(workload, seed, 5 * seed)
+                  + " --concurrency 3n --rate 100 --recovery-time 0"
+                  + " --nemesis isolate --nemesis-interval 1.5"
+                  + " -- --snapshot-count=5 --snapshot-catchup-entries=0"
+                  + " --heartbeat-interval=50 --election-timeout=500"
+                  + " --experimental-watch-progress-notify-interval=100ms");
+      results = Runs.results(store, workload);
+      assertThat(code).as(results.toPrettyString()).isNotEqualTo(1);
+      if (code == 0 && installs(results) > 0) {
+        return;
+      }
+    }
+    fail("no valid run with an installed snapshot; the last: " + results);
+  }
+
+  private static int installs(JsonNode results) {
+    int count = 0;
+    for (JsonNode ofMember : results.get("snapshots-installed")) {
+      count += ofMember.asInt();
+    }
+    return count;
   }
 
   /** A test that never finds anything proves nothing. */

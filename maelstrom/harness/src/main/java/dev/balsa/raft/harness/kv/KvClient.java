@@ -51,13 +51,15 @@ final class KvClient implements Client {
    *
    * @param channels the ways to members, by their names
    * @param watches what members have told so far, to whichever client
+   * @param users the tokens that all clients share
    */
-  KvClient(Map<String, ManagedChannel> channels, Watches watches) {
+  KvClient(Map<String, ManagedChannel> channels, Watches watches, Users users) {
     this.channels = channels;
     services.putAll(Registers.SERVICES);
     services.putAll(Transactions.SERVICES);
     services.putAll(Leases.SERVICES);
     services.putAll(watches.services());
+    services.putAll(users.services());
     services.putAll(new Locks().services());
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.kv;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.examples.kv.trial.Ports;
 import dev.balsa.raft.harness.Json;
 import dev.balsa.raft.harness.network.Latency;
@@ -12,6 +13,11 @@ import dev.balsa.raft.harness.process.NodeProcess;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.URI;
+import java.net.URLConnection;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,11 +26,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Members with real data directories, which know each other by addresses of a network of ours. */
 public final class KvCluster extends Cluster {
   private static final int START_ATTEMPTS = 60;
+  private static final int METRICS_TIMEOUT_MILLIS = 10_000;
+  private static final Pattern INSTALLED =
+      Pattern.compile("^balsa_snapshots_installed_total (\\S+)$", Pattern.MULTILINE);
 
   /**
    * Where a member is found.
@@ -41,6 +52,7 @@ public final class KvCluster extends Cluster {
   private final Map<String, Address> ports = new TreeMap<>();
   private final Map<String, ManagedChannel> channels = new TreeMap<>();
   private final Watches watches = new Watches();
+  private final Users users = new Users();
 
   /**
    * A cluster that does not run yet.
@@ -131,6 +143,8 @@ public final class KvCluster extends Cluster {
         "--initial-advertise-peer-urls=" + url(own.known),
         "--initial-cluster=" + all,
         "--initial-cluster-state=new",
+        // The auth workload takes a rejected token for a changed password.
+        "--auth-token-ttl=" + TimeUnit.DAYS.toSeconds(30),
         "--initial-cluster-token=" + directory.getFileName());
   }
 
@@ -140,12 +154,37 @@ public final class KvCluster extends Cluster {
 
   @Override
   public Client newClient(String name) {
-    return new KvClient(channels, watches);
+    return new KvClient(channels, watches, users);
   }
 
   @Override
   public Network network() {
     return network;
+  }
+
+  /** Counts the snapshots that the members' current processes have installed from a leader. */
+  @Override
+  public void report(ObjectNode report) {
+    ObjectNode installed = report.putObject("snapshots-installed");
+    for (String name : running()) {
+      try {
+        URLConnection connection =
+            URI.create(url(ports.get(name).clients) + "/metrics")
+                .toURL()
+                .openConnection(Proxy.NO_PROXY);
+        connection.setConnectTimeout(METRICS_TIMEOUT_MILLIS);
+        connection.setReadTimeout(METRICS_TIMEOUT_MILLIS);
+        try (InputStream in = connection.getInputStream()) {
+          Matcher metric = INSTALLED.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+          if (metric.find()) {
+            installed.put(name, (long) Double.parseDouble(metric.group(1)));
+          }
+        }
+      } catch (IOException e) {
+        // It may have been restarted a moment ago.
+        installed.putNull(name);
+      }
+    }
   }
 
   @Override

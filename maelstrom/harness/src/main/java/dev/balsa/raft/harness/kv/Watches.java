@@ -4,6 +4,7 @@ package dev.balsa.raft.harness.kv;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.DeleteRangeResponse;
 import dev.balsa.examples.kv.proto.Event;
@@ -15,6 +16,7 @@ import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.proto.WatchResponse;
 import dev.balsa.raft.harness.Json;
 import io.grpc.Channel;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.Map;
@@ -22,7 +24,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A watch on each member, of all that is written from the first revision on. When it ends, the next
- * one goes on after what it was told last. Clients ask what it was told since they asked before.
+ * one goes on after what it was told last, or at the compact revision if that is why it ended.
+ * Clients ask what it was told since they asked before; each time it requests a progress
+ * notification.
  *
  * <p><b>Threads.</b> Any.
  */
@@ -38,7 +42,21 @@ final class Watches {
   private int lastId;
 
   Map<String, KvClient.Service> services() {
-    return Map.of("put", Watches::put, "delete", Watches::delete, "watch", this::watch);
+    return Map.of(
+        "put",
+        Watches::put,
+        "delete",
+        Watches::delete,
+        "compact",
+        Watches::compact,
+        "watch",
+        this::watch);
+  }
+
+  private static ObjectNode compact(Member member, ObjectNode request) {
+    long revision = request.get("revision").asLong();
+    member.keys().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    return Json.body("compact_ok");
   }
 
   private static ObjectNode put(Member member, ObjectNode request) {
@@ -63,14 +81,17 @@ final class Watches {
     ArrayNode heard = Json.array();
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
     Watch watch = current(member);
-    heard.add(watch.take());
-    while (watch.told() < until && deadline - System.nanoTime() > 0) {
-      watch.askForProgress();
+    ObjectNode taken = watch.take();
+    heard.add(taken);
+    watch.askForProgress();
+    while (taken.get("told").asLong() < until && deadline - System.nanoTime() > 0) {
       Member.pause();
       watch = current(member);
-      heard.add(watch.take());
+      taken = watch.take();
+      heard.add(taken);
+      watch.askForProgress();
     }
-    return Json.body("watch_ok").put("told", watch.told()).set("watches", heard);
+    return Json.body("watch_ok").put("told", taken.get("told").asLong()).set("watches", heard);
   }
 
   /** The member's watch, which is a new one if the last has ended. */
@@ -80,7 +101,7 @@ final class Watches {
     if (last != null && (!last.isOver() || last.hasMore())) {
       return last;
     }
-    long start = last == null ? FIRST_REVISION : last.told() + 1;
+    long start = last == null ? FIRST_REVISION : last.resumeAt();
     Watch next = new Watch(++lastId, start, member.channel());
     watches.put(member.name(), next);
     return next;
@@ -96,6 +117,11 @@ final class Watches {
     private long told;
     private boolean isOver;
 
+    /** The compact revision that ended it, 0 if none did; and whether a client has taken that. */
+    private long compacted;
+
+    private boolean isCompactionTaken;
+
     Watch(int id, long start, Channel channel) {
       this.id = id;
       this.start = start;
@@ -106,6 +132,7 @@ final class Watches {
               .setKey(FIRST)
               .setRangeEnd(BEHIND_LAST)
               .setStartRevision(start)
+              .setProgressNotify(true)
               .setPrevKv(true);
       requests.onNext(WatchRequest.newBuilder().setCreateRequest(create).build());
     }
@@ -125,18 +152,19 @@ final class Watches {
     }
 
     synchronized boolean hasMore() {
-      return !messages.isEmpty();
+      return !messages.isEmpty() || (compacted != 0 && !isCompactionTaken);
     }
 
-    /** Up to which revision it was told everything. */
-    synchronized long told() {
-      return told;
+    /** Where the next watch starts. */
+    synchronized long resumeAt() {
+      return Math.max(told + 1, compacted);
     }
 
     /** What it was told since this was asked before, and which messages these are. */
     synchronized ObjectNode take() {
       ObjectNode heard = Json.object().put("watch", id).put("start", start).put("place", taken);
-      heard.set("messages", messages);
+      heard.put("told", told).put("compacted", compacted).set("messages", messages);
+      isCompactionTaken = compacted != 0;
       taken += messages.size();
       messages = Json.array();
       return heard;
@@ -144,8 +172,14 @@ final class Watches {
 
     @Override
     public synchronized void onNext(WatchResponse response) {
+      if (isOver) {
+        // The stream still answers progress requests, but no longer for this watch.
+        return;
+      }
       if (response.getCanceled()) {
         isOver = true;
+        compacted = response.getCompactRevision();
+        requests.onError(Status.CANCELLED.asException());
       } else if (!response.getCreated()) {
         ObjectNode message =
             messages.addObject().put("revision", response.getHeader().getRevision());

@@ -17,6 +17,7 @@ public final class Faults {
       new TreeMap<>(
           Map.of(
               "partition", Partition::new,
+              "isolate", Isolation::new,
               "kill", Kill::new,
               "power-cut", Meddling.PowerCut::new,
               "pause", Pause::new,

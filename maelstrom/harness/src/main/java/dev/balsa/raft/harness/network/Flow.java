@@ -48,8 +48,7 @@ final class Flow extends ChannelInboundHandlerAdapter {
     long delay = network.delay();
     if (delay < 0) {
       bytes.release();
-      from.close();
-      to.close();
+      close();
       return;
     }
     long now = System.nanoTime();
@@ -60,6 +59,16 @@ final class Flow extends ChannelInboundHandlerAdapter {
     } else {
       pass();
     }
+  }
+
+  Link link() {
+    return link;
+  }
+
+  /** Breaks the connection; what waits here never arrives. */
+  void close() {
+    from.close();
+    to.close();
   }
 
   /** Passes on what may arrive by now. */

@@ -54,6 +54,7 @@ public final class TcpNetwork implements Network, AutoCloseable {
   private volatile Consumer<String> onReceive = message -> {};
   private volatile Set<Link> cut = Set.of();
   private volatile double loss;
+  private volatile Set<String> isolated = Set.of();
 
   /**
    * A whole network.
@@ -143,7 +144,28 @@ public final class TcpNetwork implements Network, AutoCloseable {
   }
 
   boolean isOpen(Link link) {
-    return !cut.contains(link);
+    return !cut.contains(link) && !isIsolated(link);
+  }
+
+  private boolean isIsolated(Link link) {
+    return isolated.contains(link.from()) || isolated.contains(link.to());
+  }
+
+  /** Lets nothing pass to or from this node, whatever is {@linkplain #cut cut} besides. */
+  public void isolate(String node) {
+    isolated = Set.of(node);
+  }
+
+  /** Ends the isolation and closes the node's connections, so that what was held back is lost. */
+  public void reconnect() {
+    loop.submit(
+            () -> {
+              Set.copyOf(flows).stream()
+                  .filter(flow -> isIsolated(flow.link()))
+                  .forEach(Flow::close);
+              isolated = Set.of();
+            })
+        .syncUninterruptibly();
   }
 
   /** Notes that somebody sends a piece. */

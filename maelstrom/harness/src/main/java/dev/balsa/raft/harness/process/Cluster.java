@@ -109,6 +109,9 @@ public abstract class Cluster {
     return problems;
   }
 
+  /** Adds to the results what the nodes report about themselves; nothing by default. */
+  public void report(ObjectNode report) {}
+
   /** Ends all nodes. */
   public void stop() throws InterruptedException {
     for (NodeProcess process : processes.values()) {

@@ -50,6 +50,7 @@ public record Results(
     Verdict available = availability(plan, history, report.putObject("availability"));
     Verdict faults = faults(plan, nemesis, report.putObject("nemesis"));
     cluster.network().report(report.putObject("net"), history.size());
+    cluster.report(report);
     ObjectNode workload = report.putObject("workload");
     workload.set("valid?", findings.verdict().word());
     workload.setAll(findings.details());

@@ -89,7 +89,12 @@ final class LinearizableKeyValue implements Workload {
 
   @Override
   public Findings check(History<ObjectNode, ObjectNode> history) {
-    Registers model = new Registers();
+    return check(new Registers(), history);
+  }
+
+  /** Whether a history is linearizable by this model. */
+  static Findings check(
+      Model<JsonNode, ObjectNode, ObjectNode> model, History<ObjectNode, ObjectNode> history) {
     var report = Linearizability.check(model, history);
     ObjectNode details = Json.object().put("key-count", report.parts());
     details.put("steps", report.steps());

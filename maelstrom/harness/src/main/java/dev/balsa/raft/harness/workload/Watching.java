@@ -13,19 +13,32 @@ import dev.balsa.raft.checker.workload.WatchCheck.Version;
 import dev.balsa.raft.checker.workload.WatchCheck.Watch;
 import dev.balsa.raft.harness.Json;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
-/** Each member's watch is told everything that is written, in order, and nothing else. */
+/**
+ * Each member's watch is told everything that is written, in order, and nothing else; one that lags
+ * behind a compaction is told of that instead.
+ */
 final class Watching implements Workload {
   private static final long FIRST_REVISION = 2;
+  private static final int COMPACT_ONE_IN = 40;
 
   private final int keys;
   private long lastValue;
   private long lastRevision;
+
+  /** The highest revision up to which a watch has reported everything. */
+  private long lastTold;
+
+  private long lastCompaction = FIRST_REVISION;
 
   Watching(int keys) {
     this.keys = keys;
@@ -33,6 +46,11 @@ final class Watching implements Workload {
 
   @Override
   public ObjectNode next(RandomGenerator random) {
+    if (lastTold > lastCompaction && random.nextInt(COMPACT_ONE_IN) == 0) {
+      // No further, or a write of unknown outcome could be gone before any watch has reported it.
+      lastCompaction = lastTold;
+      return Json.body("compact").put("revision", lastCompaction);
+    }
     int kind = random.nextInt(8);
     if (kind == 0) {
       return Json.body("watch");
@@ -46,6 +64,7 @@ final class Watching implements Workload {
   @Override
   public void onAnswer(ObjectNode request, ObjectNode answer) {
     lastRevision = Math.max(lastRevision, answer.path("revision").asLong());
+    lastTold = Math.max(lastTold, answer.path("told").asLong());
   }
 
   @Override
@@ -72,6 +91,8 @@ final class Watching implements Workload {
     List<Version> written = new ArrayList<>();
     Map<Integer, Heard> watches = new TreeMap<>();
     long last = FIRST_REVISION - 1;
+    NavigableSet<Long> compactions = compactions(history);
+    Set<Integer> compacted = new HashSet<>();
     for (Operation<ObjectNode, ObjectNode> one : history) {
       if (one.outcome() != Outcome.OK) {
         continue;
@@ -81,14 +102,35 @@ final class Watching implements Workload {
       if (answer.path("deleted").asBoolean(answer.has("revision"))) {
         written.add(version(one.input(), answer.get("revision").asLong()));
       }
-      answer.path("watches").forEach(heard -> hear(watches, heard));
+      for (JsonNode heard : answer.path("watches")) {
+        hear(watches, heard);
+        long at = heard.path("compacted").asLong();
+        if (at != 0
+            && compacted.add(heard.get("watch").asInt())
+            && (!compactions.contains(at) || at <= heard.get("told").asLong() + 1)) {
+          wrong.add("a watch was ended by a compaction that removed nothing it needed: " + one);
+        }
+      }
       if (answer.path("told").asLong() < one.input().path("until").asLong()) {
         wrong.add("never told of what was written: " + one);
       }
     }
     List<Watch> all = watches.values().stream().map(Heard::watch).toList();
-    wrong.addAll(WatchCheck.check(written, all, FIRST_REVISION, last, 0));
-    return Findings.of(wrong);
+    wrong.addAll(WatchCheck.check(written, all, FIRST_REVISION, last, compactions.last()));
+    Findings findings = Findings.of(wrong);
+    findings.details().put("compacted-watches", compacted.size());
+    return findings;
+  }
+
+  /** The revisions that may have been compacted, and 0. */
+  private static NavigableSet<Long> compactions(History<ObjectNode, ObjectNode> history) {
+    NavigableSet<Long> revisions = new TreeSet<>(Set.of(0L));
+    for (Operation<ObjectNode, ObjectNode> one : history) {
+      if (one.outcome() != Outcome.FAILED && one.input().get("type").asText().equals("compact")) {
+        revisions.add(one.input().get("revision").asLong());
+      }
+    }
+    return revisions;
   }
 
   private static void hear(Map<Integer, Heard> watches, JsonNode heard) {

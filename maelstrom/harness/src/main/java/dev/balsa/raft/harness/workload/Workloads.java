@@ -29,6 +29,7 @@ public final class Workloads {
           Map.of(
               "register", LinearizableKeyValue::new,
               "list-append", Transactions::ofLists,
+              "auth", Authorization::new,
               "bank", settings -> new Bank(settings.keys()),
               "lease", settings -> new LeasedKeys(settings.keys()),
               "lock", settings -> new Locking(),

@@ -63,6 +63,16 @@ class TcpNetworkTest {
   }
 
   @Test
+  void dataSentDuringIsolationIsLostWithTheConnection() throws IOException {
+    assertPasses(caller, called, 1);
+    network.isolate("n1");
+    caller.getOutputStream().write(2);
+    assertSilent(called);
+    network.reconnect();
+    assertThat(called.getInputStream().read()).isEqualTo(-1);
+  }
+
+  @Test
   void bothWaysAreOpen() throws IOException {
     assertPasses(caller, called, 1);
     assertPasses(called, caller, 2);
