@@ -272,6 +272,11 @@ public final class SimulatedTransport implements Transport {
     new SnapshotTransfer(world, this, request, receiver).begin();
   }
 
+  /** Whether this member lets that one read the group's snapshots now. */
+  boolean servesSnapshotsTo(SimulatedTransport peer, long group) {
+    return listener.mayFetchSnapshot(group, peer.self.member());
+  }
+
   /** Opens a snapshot that a peer asks for; null if it is gone. */
   SnapshotStore.Source openSnapshot(SnapshotRequest request) throws IOException {
     SnapshotStore.Source source = listener.openSnapshot(request.group(), request.snapshot());

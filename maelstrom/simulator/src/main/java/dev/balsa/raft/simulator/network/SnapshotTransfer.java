@@ -119,6 +119,9 @@ final class SnapshotTransfer {
     if (!isUp || !local.isReachable(remote)) {
       throw broken();
     }
+    if (!remote.servesSnapshotsTo(local, request.group())) {
+      throw new IOException("member " + request.from() + " does not have this one as a member");
+    }
   }
 
   private IOException broken() {
