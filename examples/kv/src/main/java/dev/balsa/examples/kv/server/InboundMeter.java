@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class InboundMeter {
+  /** Up to this charge, the undelivered requests of an admitted stream are never refused. */
+  private static final int SMALL_REQUEST_BYTES = 512;
+
   /** A compression flag and a length. */
   private static final int PREFIX_BYTES = 5;
 
@@ -75,7 +78,10 @@ final class InboundMeter {
     } else {
       cost += BYTES_PER_FRAME;
     }
-    if (cost > 0 && !account.tryCharge(cost)) {
+    if (charged + cost <= SMALL_REQUEST_BYTES) {
+      // Refusing one small request would end a stream with all its watches or leases.
+      account.charge(cost);
+    } else if (cost > 0 && !account.tryCharge(cost)) {
       return KvError.TOO_MANY_REQUESTS.status();
     }
     charged += cost;

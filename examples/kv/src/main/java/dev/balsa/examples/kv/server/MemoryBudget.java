@@ -54,8 +54,9 @@ record MemoryBudget(long heapBytes, long directBytes, long fileDescriptors) {
    */
   static MemoryBudget of(long maxHeap, long maxDirect, long totalBytes, long fileDescriptors) {
     long available = totalBytes - JVM_BYTES;
-    long heap = Math.min(maxHeap, Math.max(MIN_HEAP_BYTES, available - MIN_DIRECT_BYTES));
-    long direct = Math.min(maxDirect, Math.max(MIN_DIRECT_BYTES, available - heap));
+    long minDirect = Math.min(maxDirect, Math.max(MIN_DIRECT_BYTES, available / 8));
+    long heap = Math.min(maxHeap, Math.max(MIN_HEAP_BYTES, available - minDirect));
+    long direct = Math.min(maxDirect, Math.max(minDirect, available - heap));
     return new MemoryBudget(heap, direct, fileDescriptors < 0 ? Long.MAX_VALUE : fileDescriptors);
   }
 

@@ -51,7 +51,8 @@ final class OutboundMeter {
   /** Charges a message, if it was reserved for, is small, or fits. */
   synchronized boolean beginSend(long bytes) {
     if (isClosed) {
-      return true;
+      // gRPC would encode the message for the dead stream, in memory that is charged to no one.
+      return false;
     }
     long covered = Math.min(reserved, bytes);
     long rest = bytes - covered + BYTES_PER_MESSAGE;

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
+import io.netty.buffer.Unpooled;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
@@ -16,7 +17,23 @@ class MemoryBudgetTest {
     assertThat(MemoryBudget.of(256 * MIB, 256 * MIB, 512 * MIB, 1024))
         .isEqualTo(new MemoryBudget(256 * MIB, 96 * MIB, 1024));
     assertThat(MemoryBudget.of(2048 * MIB, 2048 * MIB, 512 * MIB, 1024))
-        .isEqualTo(new MemoryBudget(320 * MIB, 32 * MIB, 1024));
+        .isEqualTo(new MemoryBudget(308 * MIB, 44 * MIB, 1024));
+  }
+
+  @Test
+  void aResponseToACancelledCallIsNotEncoded() {
+    OutboundMeter meter = new OutboundMeter(new MemoryPool(MIB).newAccount());
+    meter.close();
+    assertThat(meter.beginSend(1024 * MIB)).isFalse();
+  }
+
+  @Test
+  void aSmallRequestOnAnOpenStreamIsAdmittedThoughThePoolIsFull() {
+    MemoryPool.Account account = new MemoryPool(MIB).newAccount();
+    account.charge(2 * MIB);
+    InboundMeter meter = new InboundMeter(account);
+    assertThat(meter.charge(Unpooled.buffer().writeByte(0).writeInt(20).writeZero(20))).isNull();
+    assertThat(meter.charge(Unpooled.buffer().writeByte(0).writeInt(2000))).isNotNull();
   }
 
   @Test
