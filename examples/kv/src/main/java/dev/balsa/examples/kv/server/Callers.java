@@ -131,6 +131,18 @@ final class Callers {
 
   /** The same of the call with this context. */
   Caller of(Context context) throws RequestException {
+    return of(context, wallClock.getAsLong());
+  }
+
+  /**
+   * As {@link #of(Context)}, but accepts an expired token. jetcd reopens a keep-alive stream
+   * without logging in again, and would lose its leases whenever a member restarts.
+   */
+  Caller ofRenewal(Context context) throws RequestException {
+    return of(context, Long.MIN_VALUE);
+  }
+
+  private Caller of(Context context, long nowMillis) throws RequestException {
     Accounts now = accounts.get();
     Credentials shown = now == Accounts.NONE ? null : CREDENTIALS.get(context);
     if (shown == null) {
@@ -138,7 +150,7 @@ final class Callers {
     }
     // Named also while nobody is asked here: that may have changed further on in the log.
     if (shown.token != null) {
-      Caller caller = Tokens.check(shown.token, wallClock.getAsLong(), now.tokenKey());
+      Caller caller = Tokens.check(shown.token, nowMillis, now.tokenKey());
       if (caller == null && now.isEnabled()) {
         throw new RequestException(KvError.INVALID_TOKEN);
       }

@@ -60,7 +60,11 @@ final class LeaseRenewer {
 
   private @Nullable KvError refusal(long lease) {
     try {
-      Caller now = context.callers().ofStream(call, caller);
+      Caller known = caller;
+      Caller now =
+          known == null
+              ? context.callers().ofRenewal(call)
+              : context.callers().ofStream(call, known);
       caller = now;
       context.access(now).checkLease(lease, context.machine().leases());
       return null;

@@ -263,7 +263,14 @@ public final class ServerCommand implements Callable<MemberConfig> {
   /** Checks the flags against each other and makes a configuration of them. */
   @Override
   public MemberConfig call() {
-    List<String> refusals = UnsupportedVariables.refusals(environment);
+    List<String> refusals = new ArrayList<>(UnsupportedVariables.refusals(environment));
+    // Certificate files take precedence over generated ones, so these variables change nothing.
+    if (spec.findOption("--cert-file").getValue() != null) {
+      refusals.removeIf(each -> each.startsWith("ETCD_AUTO_TLS "));
+    }
+    if (spec.findOption("--peer-cert-file").getValue() != null) {
+      refusals.removeIf(each -> each.startsWith("ETCD_PEER_AUTO_TLS "));
+    }
     if (!refusals.isEmpty()) {
       throw wrong(String.join("\n", refusals));
     }
@@ -278,6 +285,11 @@ public final class ServerCommand implements Callable<MemberConfig> {
   public List<String> warnings(Map<String, String> variables) {
     Set<String> read = new HashSet<>();
     List<String> warnings = new ArrayList<>();
+    if (Boolean.FALSE.equals(spec.findOption("--peer-client-cert-auth").getValue())
+        && spec.findOption("--peer-cert-file").getValue() != null) {
+      warnings.add(
+          "--peer-client-cert-auth=false is ignored: with TLS, members need a certificate");
+    }
     for (OptionSpec option : spec.options()) {
       for (String variable : LiteralParser.variables(option)) {
         read.add(variable);

@@ -63,7 +63,7 @@ public final class TlsFlags {
   @Option(
       names = "--peer-client-cert-auth",
       description = "taken for etcd's sake: with TLS, members always need a certificate")
-  private boolean arePeersToProveThemselves;
+  private Boolean peerClientCertAuth;
 
   @Option(
       names = "--peer-crl-file",
@@ -109,6 +109,7 @@ public final class TlsFlags {
           "--client-crl-file has no effect unless clients need a certificate: listen on https://"
               + " URLs and give --trusted-ca-file");
     }
+    boolean arePeersToProveThemselves = Boolean.TRUE.equals(peerClientCertAuth);
     if (!isForPeers && (arePeersToProveThemselves || peerRevocations != null)) {
       throw wrong(
           (arePeersToProveThemselves ? "--peer-client-cert-auth" : "--peer-crl-file")

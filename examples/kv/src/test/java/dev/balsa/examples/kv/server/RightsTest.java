@@ -328,6 +328,16 @@ class RightsTest {
   }
 
   @Test
+  void aKeepAliveStreamMayBeReopenedWithAnExpiredToken() {
+    enableWithALease();
+    var writer = as("writer", member.asyncLease);
+    member.timer.advance(ServiceFixture.TOKEN_LIFE.toMillis() + 1);
+    List<String> answers = new ArrayList<>();
+    renewing(writer, answers).run();
+    assertThat(answers).containsExactly("9000");
+  }
+
+  @Test
   void aMemberThatIsBehindCatchesUpBeforeItRefusesARenewal() {
     enableWithALease();
     List<String> answers = new ArrayList<>();

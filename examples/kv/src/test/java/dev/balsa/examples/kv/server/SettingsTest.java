@@ -194,6 +194,18 @@ class SettingsTest {
   }
 
   @Test
+  void autoTlsIsIgnoredWhereCertificateFilesAreGiven() {
+    assertThat(tls(Map.of("ETCD_AUTO_TLS", "true"))).isEqualTo(tls(Map.of()));
+  }
+
+  @Test
+  void switchingPeerCertificatesOffIsWarnedOf() {
+    ServerCommand command =
+        command(Map.of(), "--peer-cert-file=c", "--peer-client-cert-auth=false");
+    assertThat(command.warnings(Map.of())).singleElement().asString().contains("is ignored");
+  }
+
+  @Test
   void otherVariablesAreNamedInWarningsWithoutTheirValues() {
     Map<String, String> environment =
         Map.of(
