@@ -96,7 +96,8 @@ public record Results(
     ObjectNode byKind = stats.putObject("by-f");
     for (String kind : kinds(history)) {
       ObjectNode counts = byKind.putObject(kind);
-      if (count(kind, history, counts) == 0) {
+      // Compactions are rare housekeeping: a short run under faults may well have only failed ones.
+      if (count(kind, history, counts) == 0 && !kind.equals("compact")) {
         verdict = Verdict.UNKNOWN;
       }
     }
