@@ -30,7 +30,7 @@ final class JsonReport implements Report {
       // Endpoints were parsed as HOST:PORT, but a host may still be anything: quote what JSON must.
       out.printf(
           "{\"bench\":\"cluster\",\"target\":\"%s\",\"op\":\"%s\",\"clients\":%d,\"ops_s\":%s,\"p50_us\":%s,"
-              + "\"p99_us\":%s,\"errors\":%d,\"cpu_s_per_100k\":%s}%n",
+              + "\"p99_us\":%s,\"errors\":%d,\"cpu_s_per_100k\":%s,\"disk_bytes_per_op\":%s}%n",
           targets.get(i).toString().replace("\\", "\\\\").replace("\"", "\\\""),
           operation.label(),
           clients,
@@ -38,19 +38,21 @@ final class JsonReport implements Report {
           number(median.p50Micros()),
           number(median.p99Micros()),
           median.errors(),
-          number(median.cpuSecondsPer100k()));
+          number(median.cpuSecondsPer100k()),
+          number(median.diskBytesPerOperation()));
     }
     out.flush();
     if (medians.size() == 2) {
       Ratios ratios = Ratios.of(medians.get(0), medians.get(1));
       err.printf(
-          "%s, %d clients: ops/s %s, p50 %s, p99 %s, cpu %s%n",
+          "%s, %d clients: ops/s %s, p50 %s, p99 %s, cpu %s, disk %s%n",
           operation.label(),
           clients,
           Ratios.text(ratios.operationsPerSecond()),
           Ratios.text(ratios.p50()),
           Ratios.text(ratios.p99()),
-          Ratios.text(ratios.cpu()));
+          Ratios.text(ratios.cpu()),
+          Ratios.text(ratios.disk()));
       err.flush();
     }
   }

@@ -10,7 +10,7 @@ import java.util.Locale;
 
 /** For people: a table that grows by a line a result. */
 final class TableReport implements Report {
-  private static final String ROW = "%-7s %7s  %-6s %10s %10s %10s %7s %11s%n";
+  private static final String ROW = "%-7s %7s  %-6s %10s %10s %10s %7s %11s %10s%n";
 
   private final PrintWriter out;
   private final List<Target> targets;
@@ -25,7 +25,17 @@ final class TableReport implements Report {
     for (int i = 0; i < targets.size(); i++) {
       out.printf("%s = %s%n", name(i), targets.get(i));
     }
-    out.printf(ROW, "op", "clients", "target", "ops/s", "p50 us", "p99 us", "errors", "cpu s/100k");
+    out.printf(
+        ROW,
+        "op",
+        "clients",
+        "target",
+        "ops/s",
+        "p50 us",
+        "p99 us",
+        "errors",
+        "cpu s/100k",
+        "disk B/op");
     out.flush();
   }
 
@@ -42,7 +52,8 @@ final class TableReport implements Report {
           text("%.0f", median.p50Micros()),
           text("%.0f", median.p99Micros()),
           median.errors(),
-          text("%.2f", median.cpuSecondsPer100k()));
+          text("%.2f", median.cpuSecondsPer100k()),
+          text("%.0f", median.diskBytesPerOperation()));
     }
     if (medians.size() == 2) {
       Ratios ratios = Ratios.of(medians.get(0), medians.get(1));
@@ -55,7 +66,8 @@ final class TableReport implements Report {
           Ratios.text(ratios.p50()),
           Ratios.text(ratios.p99()),
           "",
-          Ratios.text(ratios.cpu()));
+          Ratios.text(ratios.cpu()),
+          Ratios.text(ratios.disk()));
     }
     out.flush();
   }

@@ -32,7 +32,7 @@ class ClusterBenchTest {
       Pattern.compile(
           "\\{\"bench\":\"cluster\",\"target\":\"([^\"]+)\",\"op\":\"(\\w+)\",\"clients\":(\\d+),"
               + "\"ops_s\":([0-9.]+),\"p50_us\":([0-9.]+),\"p99_us\":([0-9.]+),\"errors\":(\\d+),"
-              + "\"cpu_s_per_100k\":([0-9.]+|null)}");
+              + "\"cpu_s_per_100k\":([0-9.]+|null),\"disk_bytes_per_op\":([0-9.]+|null)}");
 
   @TempDir private Path directory;
   private final StringWriter out = new StringWriter();

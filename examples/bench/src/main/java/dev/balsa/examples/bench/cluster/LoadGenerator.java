@@ -128,13 +128,15 @@ public final class LoadGenerator implements AutoCloseable {
           recording = true;
         });
     double cpuBefore = servers.cpuSeconds();
+    double diskBefore = servers.diskBytes();
     long startNanos = System.nanoTime();
     Thread.sleep(measured.toMillis());
     onLoop(() -> recording = false);
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     double cpuSeconds = servers.cpuSeconds() - cpuBefore;
+    double diskBytes = servers.diskBytes() - diskBefore;
     end();
-    return Measurement.of(latencies, seconds, errors, cpuSeconds);
+    return Measurement.of(latencies, seconds, errors, cpuSeconds, diskBytes);
   }
 
   /** From now on there is this load. */

@@ -64,6 +64,29 @@ public final class ServerProcesses {
     return ticks / TICKS_PER_SECOND;
   }
 
+  /**
+   * Bytes written to disk so far by all of them; NaN if they are not all known. Linux counts a
+   * page-cache folio in full when a process dirties it, and leaves out the file system's journal.
+   */
+  public double diskBytes() {
+    return pids.isEmpty()
+        ? Double.NaN
+        : pids.stream().mapToDouble(ServerProcesses::diskBytes).sum();
+  }
+
+  private static double diskBytes(long pid) {
+    try {
+      for (String line : Files.readAllLines(PROC.resolve(pid + "/io"))) {
+        if (line.startsWith("write_bytes:")) {
+          return Long.parseLong(line.replaceAll("\\D", ""));
+        }
+      }
+    } catch (IOException e) {
+      // Reported as unknown.
+    }
+    return Double.NaN;
+  }
+
   /** What one cluster has still to do after its turn must not slow down the other's. */
   public static void awaitRest(List<ServerProcesses> servers) throws InterruptedException {
     double before = cpuSeconds(servers);

@@ -71,6 +71,7 @@ public final class LoadProtocol {
         Double.parseDouble(figures[1]),
         Double.parseDouble(figures[2]),
         Long.parseLong(figures[3]),
-        cpuSeconds * 100_000 / (perSecond * time.toMillis() / 1e3));
+        cpuSeconds * 100_000 / (perSecond * time.toMillis() / 1e3),
+        Double.NaN);
   }
 }

@@ -46,7 +46,7 @@ final class ProposalLoad {
       throw new BenchException(
           open.getCount() + " commands have not ended " + DRAIN.toSeconds() + " s after the load");
     }
-    return Measurement.of(latencies, seconds, errors.get(), Double.NaN);
+    return Measurement.of(latencies, seconds, errors.get(), Double.NaN, Double.NaN);
   }
 
   private void next() {

@@ -14,13 +14,15 @@ import org.HdrHistogram.Histogram;
  * @param errors requests that failed
  * @param cpuSecondsPer100k what the servers' processes used for 100,000 operations; NaN if they are
  *     not on this machine
+ * @param diskBytesPerOperation what those processes together wrote to disk; NaN if unknown
  */
 public record Measurement(
     double operationsPerSecond,
     double p50Micros,
     double p99Micros,
     long errors,
-    double cpuSecondsPer100k) {
+    double cpuSecondsPer100k,
+    double diskBytesPerOperation) {
 
   /**
    * Of one run.
@@ -28,14 +30,15 @@ public record Measurement(
    * @param latencies in nanoseconds, of all operations completed without error
    */
   public static Measurement of(
-      Histogram latencies, double seconds, long errors, double cpuSeconds) {
+      Histogram latencies, double seconds, long errors, double cpuSeconds, double diskBytes) {
     long completed = latencies.getTotalCount();
     return new Measurement(
         completed / seconds,
         completed == 0 ? Double.NaN : latencies.getValueAtPercentile(50) / 1e3,
         completed == 0 ? Double.NaN : latencies.getValueAtPercentile(99) / 1e3,
         errors,
-        completed == 0 ? Double.NaN : cpuSeconds * 100_000 / completed);
+        completed == 0 ? Double.NaN : cpuSeconds * 100_000 / completed,
+        completed == 0 ? Double.NaN : diskBytes / completed);
   }
 
   /** Each figure's median by itself; errors are summed, since a median would hide them. */
@@ -45,7 +48,8 @@ public record Measurement(
         median(runs, Measurement::p50Micros),
         median(runs, Measurement::p99Micros),
         runs.stream().mapToLong(Measurement::errors).sum(),
-        median(runs, Measurement::cpuSecondsPer100k));
+        median(runs, Measurement::cpuSecondsPer100k),
+        median(runs, Measurement::diskBytesPerOperation));
   }
 
   private static double median(List<Measurement> runs, ToDoubleFunction<Measurement> figure) {
