@@ -50,6 +50,16 @@ public interface FileSystem {
   /** Opens an existing file for reading. */
   StorageFile openForReading(Path file) throws IOException;
 
+  /**
+   * Tries to write {@code bytes} zeros at the start of an existing file, bypassing the page cache.
+   * They are durable after {@link StorageFile#force}. The default does nothing and returns false.
+   *
+   * @return false if that is unsupported or has failed; any part of them may have been written
+   */
+  default boolean zeroUncached(Path file, long bytes) {
+    return false;
+  }
+
   /** Gives a file another name in the same directory, atomically, replacing what had that name. */
   void rename(Path from, Path to) throws IOException;
 

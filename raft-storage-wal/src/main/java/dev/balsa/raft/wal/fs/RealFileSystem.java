@@ -46,6 +46,13 @@ final class RealFileSystem implements FileSystem {
 
   private static final int MAX_HEAP_READ_BYTES = 1 << 20;
 
+  private static final int ZEROS_BYTES = 256 << 10;
+  private static final int BLOCK_BYTES = 4096;
+  private static final ByteBuffer ALIGNED_ZEROS =
+      ByteBuffer.allocateDirect(ZEROS_BYTES + BLOCK_BYTES)
+          .alignedSlice(BLOCK_BYTES)
+          .asReadOnlyBuffer();
+
   private static final RealFileSystem INSTANCE = new RealFileSystem();
 
   /** What this process has locked: the operating system tells processes apart, not their parts. */
@@ -148,6 +155,30 @@ final class RealFileSystem implements FileSystem {
       missing.initCause(e);
       throw missing;
     }
+  }
+
+  @Override
+  public boolean zeroUncached(Path file, long bytes) {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, directIo())) {
+      ByteBuffer zeros = ALIGNED_ZEROS.duplicate();
+      for (long at = 0; at < bytes; at += zeros.limit()) {
+        zeros.clear().limit((int) Math.min(ZEROS_BYTES, bytes - at));
+        if (channel.write(zeros, at) < zeros.limit()) {
+          return false;
+        }
+      }
+      return true;
+    } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
+      // Java does not distinguish missing support from a full or failing disk. The caller's
+      // buffered writes report the latter.
+      return false;
+    }
+  }
+
+  /** {@code O_DIRECT}. It is in the module jdk.unsupported, which a runtime may lack. */
+  private static OpenOption directIo() throws ReflectiveOperationException {
+    return (OpenOption)
+        Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);
   }
 
   @Override

@@ -49,6 +49,7 @@ public final class Spares {
 
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
   private static final int SYNC_BYTES = 4 << 20;
+  private static final int PAGE_BYTES = 4096;
 
   /** A file that may be written to. */
   public record Spare(Path path, StorageFile file) {}
@@ -448,14 +449,10 @@ public final class Spares {
     StorageFile file = fileSystem.create(path);
     boolean done = false;
     try {
-      ByteBuffer zeros = ZEROS.duplicate();
-      for (long at = 0; at < bytes; at += zeros.limit()) {
-        zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - at));
-        file.writeFully(zeros, at);
-        if ((at & SYNC_BYTES - 1) == 0 && at > 0) {
-          // Little by little, or the log's own syncs wait behind all of it.
-          file.force();
-        }
+      // Cached zeros cost CPU and memory, and Linux holds them in large folios, each of which it
+      // counts in full for every small append. But to write part of an uncached page it reads it.
+      if (config.sectorBytes() < PAGE_BYTES || !fileSystem.zeroUncached(path, bytes)) {
+        zeroBuffered(file, bytes);
       }
       file.force();
       done = true;
@@ -464,6 +461,18 @@ public final class Spares {
       if (!done) {
         file.close();
         deleteQuietly(path);
+      }
+    }
+  }
+
+  private static void zeroBuffered(StorageFile file, int bytes) throws IOException {
+    ByteBuffer zeros = ZEROS.duplicate();
+    for (long at = 0; at < bytes; at += zeros.limit()) {
+      zeros.clear().limit((int) Math.min(zeros.capacity(), bytes - at));
+      file.writeFully(zeros, at);
+      if ((at & SYNC_BYTES - 1) == 0 && at > 0) {
+        // Little by little, or the log's own syncs wait behind all of it.
+        file.force();
       }
     }
   }
