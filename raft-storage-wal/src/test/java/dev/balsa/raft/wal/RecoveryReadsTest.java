@@ -42,6 +42,25 @@ class RecoveryReadsTest {
   }
 
   @Test
+  void newLogStartsWithAShortSegmentAndContinuesInFullOnes() throws IOException {
+    WalConfig config =
+        WalConfig.of(Path.of("/wal"), new SimulatedFileSystem()).withSegmentBytes(6 << 20);
+    WalConfig counted = config.withFileSystem(counting(FileSystem.class, config.fileSystem()));
+    try (Wal wal = Wal.openOrFormat(counted, 5, 1, new Random(1))) {
+      assertThat(bytesRead).isLessThan(5 << 20);
+      wal.bootstrap(1, Workload.BEGINNING);
+      for (int index = 1; index <= 5; index++) {
+        Entry entry = Entry.of(new EntryId(1, index), EntryType.NORMAL, new byte[1 << 20]);
+        wal.write(List.of(new GroupWrite(1, new Persist(null, List.of(entry), null, null, true))));
+      }
+    }
+    try (Wal wal = Wal.open(config)) {
+      assertThat(wal.diskBytes()).isEqualTo((4 + 6) << 20);
+      assertThat(wal.recover(1).lastIndex()).isEqualTo(5);
+    }
+  }
+
+  @Test
   void batchesLongerThanTheReadAheadAreReadOnce() throws IOException {
     SimulatedFileSystem disk = new SimulatedFileSystem();
     WalConfig config = WalConfig.of(Path.of("/wal"), disk).withSegmentBytes(SEGMENT_BYTES);

@@ -40,6 +40,9 @@ public final class SegmentWriter {
   private static final List<String> DISK_FAILS =
       List.of("Input/output error", "Read-only file system");
 
+  /** A new log's first segment is short, because the start waits until it is written and read. */
+  private static final int FIRST_BYTES = 4 << 20;
+
   private final WalConfig config;
   private final SegmentTable segments;
   private final SegmentUsage usage;
@@ -327,6 +330,10 @@ public final class SegmentWriter {
     long rest = BatchBuffer.batchBytes(recordBytes, plan.sectorBytes());
     long leastBytes = 2L * plan.sectorBytes() + headBytes + rest;
     int segmentBytes = spares.bytesFor(leastBytes);
+    if (header == null) {
+      long firstBytes = BatchBuffer.roundUp(Math.max(leastBytes, FIRST_BYTES), plan.sectorBytes());
+      segmentBytes = (int) Math.min(segmentBytes, firstBytes);
+    }
     if (isUrgent && spares.isExhausted()) {
       long more = Math.min(spares.freeBytes() / 4, 2L * WriteSpace.compactionBytes(config));
       segmentBytes =
