@@ -470,6 +470,8 @@
           <compilerArgs>
             <arg>${lint.args}</arg>
             <arg>-Werror</arg>
+            <!-- Concatenation by invokedynamic generates classes at first use, which slows a process's start. -->
+            <arg>-XDstringConcat=inline</arg>
             <!-- Error Prone requires these two. -->
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
