@@ -17,6 +17,8 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 @NullMarked
 record Flag(String name, @Nullable OptionSpec option, EtcdFlags.@Nullable Row row) {
+  private static final String EXPERIMENTAL = "experimental-";
+
   /** The flags of a command and the rest of etcd's, by {@link #bare} name. */
   static Map<String, Flag> allOf(CommandSpec command) {
     Map<String, Flag> flags = new LinkedHashMap<>();
@@ -32,10 +34,10 @@ record Flag(String name, @Nullable OptionSpec option, EtcdFlags.@Nullable Row ro
 
   /** etcd drops the prefix when a flag matures, so both spellings name the same flag. */
   static String bare(String name) {
+    int dashes = name.startsWith("--") ? 2 : name.startsWith("-") ? 1 : 0;
+    int start = name.startsWith(EXPERIMENTAL, dashes) ? dashes + EXPERIMENTAL.length() : dashes;
     // etcd 3.6 spells --snapshot-catchup-entries in both ways.
-    return name.replaceFirst("^--?", "")
-        .replaceFirst("^experimental-", "")
-        .replace("-catch-up-", "-catchup-");
+    return name.substring(start).replace("-catch-up-", "-catchup-");
   }
 
   boolean isBoolean() {

@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.settings;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,10 +68,13 @@ public final class Settings {
     settings.readVariables(fileFlag, environment);
     Setting file = settings.given.get("config-file");
     if (file == null || file.value().isBlank()) {
-      settings.flags.values().stream()
-          .distinct()
-          .filter(each -> !each.equals(fileFlag))
-          .forEach(each -> settings.readVariables(each, environment));
+      // By name: a flag is listed under each of its names, and hashing it slows the start.
+      Set<String> read = new HashSet<>(Set.of(fileFlag.name()));
+      for (Flag flag : settings.flags.values()) {
+        if (read.add(flag.name())) {
+          settings.readVariables(flag, environment);
+        }
+      }
     } else {
       settings.readFile(file.value().strip());
     }

@@ -21,7 +21,6 @@ import dev.balsa.raft.netty.TransportMetrics;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.RepairStatus;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
-import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
@@ -53,6 +52,7 @@ public final class MemberMetrics {
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
   private final GrpcMetrics calls = new GrpcMetrics(registry);
+  private final JvmCollectors jvm = new JvmCollectors(registry);
 
   private final ServiceContext context;
   private final LeaderChanges leaderChanges;
@@ -88,7 +88,6 @@ public final class MemberMetrics {
     this.transport = transport;
     this.watches = watches;
     registry.register(this::collect);
-    JvmMetrics.builder().register(registry);
   }
 
   /** Also reports each feature gate, and whether it is among these. */
@@ -148,6 +147,7 @@ public final class MemberMetrics {
 
   /** All of it, in Prometheus' text format. */
   public byte[] text() {
+    jvm.complete();
     ByteArrayOutputStream text = new ByteArrayOutputStream();
     try {
       PrometheusTextFormatWriter.create().write(text, registry.scrape());
