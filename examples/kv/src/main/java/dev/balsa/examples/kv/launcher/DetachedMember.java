@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A member that outlives the command that started it. Later commands find it by its pid file. */
 @NullMarked
@@ -25,6 +26,8 @@ final class DetachedMember extends Member {
   private static final String DETACH =
       "trap : INT TERM HUP; set -m; log=$1; shift;"
           + " (trap '' HUP; exec \"$@\") </dev/null >>\"$log\" 2>&1 & echo $!";
+
+  private static final Duration HTTP_PERIOD = Duration.ofSeconds(10);
 
   private final Path directory;
   private final Path pidFile;
@@ -61,6 +64,22 @@ final class DetachedMember extends Member {
 
   boolean isPaused() {
     return pid().stream().anyMatch(Processes::isPaused);
+  }
+
+  /**
+   * Asks over HTTP at first, because loading a gRPC client takes CPU time from the members while
+   * they start. If that takes long or is not served, gRPC gives the answer and the reason.
+   */
+  @Override
+  @Nullable String tryRead(Duration waited) {
+    if (waited.compareTo(HTTP_PERIOD) >= 0) {
+      return super.tryRead(waited);
+    }
+    return switch (Readiness.of(clientPort())) {
+      case READY -> null;
+      case NOT_READY -> "it is not ready";
+      case UNKNOWN -> super.tryRead(waited);
+    };
   }
 
   /** Without this check, another process on the client port could pass for the member. */

@@ -109,6 +109,11 @@ public abstract sealed class Member permits MemberProcess, DetachedMember {
     }
   }
 
+  /** Tries a linearizable read. Returns null if it works, and else the reason. */
+  @Nullable String tryRead(Duration waited) {
+    return Probe.tryRead(channel());
+  }
+
   /** The flags that identify it, each as {@code --name=value}. */
   List<String> flags(String initialCluster, boolean joins) {
     return List.of(
@@ -140,11 +145,13 @@ public abstract sealed class Member permits MemberProcess, DetachedMember {
     Map<M, String> waiting = new LinkedHashMap<>();
     Map<M, String> ended = new LinkedHashMap<>();
     members.forEach(member -> waiting.put(member, ""));
+    long startNanos = System.nanoTime();
     Processes.await(
         timeout,
         () -> {
+          Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
           for (M member : List.copyOf(waiting.keySet())) {
-            String failure = Probe.tryRead(member.channel());
+            String failure = member.tryRead(waited);
             if (failure == null) {
               waiting.remove(member);
             } else {
