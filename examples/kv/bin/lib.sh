@@ -15,7 +15,8 @@
 #   BALSA_PACKAGED  non-empty in the archive, where the scripts build nothing and write nothing below BALSA_ROOT
 #   BALSA_JAVA      the java command, from JAVA_HOME if that is set
 
-BALSA_BIN=$(CDPATH='' cd -P -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd -P)
+case ${BASH_SOURCE[0]} in */*) BALSA_BIN=${BASH_SOURCE[0]%/*}/ ;; *) BALSA_BIN=. ;; esac
+BALSA_BIN=$(CDPATH='' cd -P -- "$BALSA_BIN" && pwd -P)
 if [ -f "$BALSA_BIN/../VERSION" ]; then
   BALSA_PACKAGED=yes BALSA_ROOT=${BALSA_BIN%/*}
 else
@@ -24,7 +25,6 @@ fi
 BALSA_ROOT=${BALSA_ROOT:-/}
 BALSA_JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 # For a JVM that lives for seconds: most of what it would compile never runs again.
-# shellcheck disable=SC2034 # used by those who source this
 BALSA_SHORT_LIVED=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5)
 
 # balsa_die CODE MESSAGE...: says what is wrong and what helps, on stderr, and ends the script.
@@ -44,32 +44,44 @@ balsa_version() {
   fi
 }
 
-# balsa_java_version: the version of BALSA_JAVA, such as 17.0.15 or 1.8.0_392; empty if it reports none. Reading the
-# runtime's release file saves starting a JVM.
-balsa_java_version() {
-  local java link version=''
+# balsa_inspect_java: sets BALSA_JAVA_FILE to the file that BALSA_JAVA leads to, and BALSA_JAVA_VERSION to its version, such
+# as 17.0.15 or 1.8.0_392; empty if it reports none. Reading the runtime's release file saves starting a JVM.
+balsa_inspect_java() {
+  local java link line version=''
   java=$(command -v "$BALSA_JAVA")
   while [ -L "$java" ]; do
     link=$(readlink -- "$java")
     case $link in /*) java=$link ;; *) java=${java%/*}/$link ;; esac
   done
-  [ ! -r "${java%/*}/../release" ] || version=$(sed -n 's/^JAVA_VERSION="\(.*\)"$/\1/p' "${java%/*}/../release")
+  if [ -r "${java%/*}/../release" ]; then
+    while IFS= read -r line || [ -n "$line" ]; do
+      case $line in JAVA_VERSION=\"*\") line=${line#*\"} version=${line%\"} ;; esac
+    done <"${java%/*}/../release"
+  fi
   [ -n "$version" ] || version=$("$BALSA_JAVA" -version 2>&1 </dev/null | sed -n 's/^[a-z]* version "\([^"]*\)".*/\1/p') || true
-  printf '%s\n' "$version"
+  BALSA_JAVA_FILE=$java BALSA_JAVA_VERSION=$version
 }
 
-# balsa_require_java: ends the script unless Java can run Balsa from here. The JVM's own errors name no remedy.
+# balsa_require_java: ends the script unless Java can run Balsa from here. The JVM's own errors name no remedy. Sets
+# BALSA_JAVA_MAJOR, and BALSA_START to the options that a class-data archive is both made and used with.
 balsa_require_java() {
-  local kind=JDK remedy version major
+  local kind=JDK remedy
   [ -z "$BALSA_PACKAGED" ] || kind=JRE
   remedy="install a $kind, 17 or newer, or point JAVA_HOME at one"
   command -v "$BALSA_JAVA" >/dev/null || balsa_die 1 "no java found${JAVA_HOME:+ in JAVA_HOME=$JAVA_HOME}; $remedy"
-  version=$(balsa_java_version)
-  major=${version%%[!0-9]*}
-  [ "${major:-17}" -ge 17 ] || balsa_die 1 "$(command -v "$BALSA_JAVA") is Java $version, which is too old; $remedy"
+  balsa_inspect_java
+  BALSA_JAVA_MAJOR=${BALSA_JAVA_VERSION%%[!0-9]*}
+  [ "${BALSA_JAVA_MAJOR:=17}" -ge 17 ] ||
+    balsa_die 1 "$(command -v "$BALSA_JAVA") is Java $BALSA_JAVA_VERSION, which is too old; $remedy"
   case $BALSA_ROOT in
     *:*) balsa_die 1 "a Java class path cannot contain ':'; move $BALSA_ROOT to a path without a colon" ;;
   esac
+  # Netty's events for the flight recorder need a hundred classes that no archive takes.
+  BALSA_START=(-Dio.netty.jfr.enabled=false)
+  # Nothing is localized, and the log's date format would otherwise index a thousand locales.
+  BALSA_START+=(-Djava.locale.providers=SPI)
+  # Older JVMs do not warn without this option, and with it they cannot use the archived module graph.
+  [ "$BALSA_JAVA_MAJOR" -lt 22 ] || BALSA_START+=(--enable-native-access=ALL-UNNAMED)
 }
 
 # balsa_class_path MODULE: the class path of a built module. In the archive all modules share one.
@@ -109,11 +121,14 @@ balsa_build() {
   local run="$BALSA_ROOT/$1/target/run"
   balsa_require_java
   [ -z "$BALSA_PACKAGED" ] || return 0
-  # Two scripts never build at once.
+  # Scripts check side by side, but two never build at once.
   exec 8<"$BALSA_ROOT"
-  balsa_lock -x 8
+  balsa_lock -s 8
   if balsa_is_stale "$@"; then
-    if balsa_is_in_use "$run"; then
+    balsa_lock -x 8
+    if ! balsa_is_stale "$@"; then
+      : # Another script has built it meanwhile.
+    elif balsa_is_in_use "$run"; then
       echo "${0##*/}: sources have changed, but a process runs from the build: using the build as it is" >&2
     else
       balsa_maven "$1"
@@ -159,30 +174,119 @@ balsa_maven() {
   rm -f -- "$started"
 }
 
-# balsa_archive_classes CLASS_PATH ARCHIVE: keeps the classes that a key-value member loads as the JVM has them in memory;
-# with them others start for half the CPU time. Who does without them loses nothing but that, so nothing here is an error.
+# balsa_archive_classes CLASS_PATH ARCHIVE [strict]: writes a class-data (CDS) archive of the classes that members and
+# balsa-cluster load. Without one they only start more slowly, so nothing here is an error. With `strict`, a rehearsal that
+# fails gives no archive instead of an incomplete one.
 balsa_archive_classes() (
   rm -f -- "$2"
-  data=$(mktemp -d)
-  trap 'rm -rf -- "$data"' EXIT
+  data=$(mktemp -d) || exit 0
+  trap 'rm -rf -- "$data" "$2.new"' EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
-  "$BALSA_JAVA" -XX:DumpLoadedClassList="$data/classes" -XX:TieredStopAtLevel=1 -Xlog:disable --enable-native-access=ALL-UNNAMED \
-    -cp "$1" dev.balsa.examples.kv.Rehearsal "$data" >"$data/log" 2>&1 8<&- || true
-  if "$BALSA_JAVA" -Xshare:dump -XX:SharedClassListFile="$data/classes" -XX:SharedArchiveFile="$2.new" \
-    --enable-native-access=ALL-UNNAMED -cp "$1" >"$data/log" 2>&1 8<&-; then
+  balsa_require_java
+  # These may load agents, or make a JVM listen on a member's debugging port.
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  java=("$BALSA_JAVA" "${BALSA_START[@]}" -Xmx512m -cp "$1")
+  "${java[@]}" -XX:DumpLoadedClassList="$data/classes" "${BALSA_SHORT_LIVED[@]}" -Xlog:disable \
+    dev.balsa.examples.kv.Rehearsal "$data" >"$data/log" 2>&1 8<&- || [ -z "${3:-}" ] || exit 0
+  # Only G1 archives heap objects on JDK 17.
+  if "${java[@]}" -XX:+UseG1GC -Xshare:dump -XX:SharedClassListFile="$data/classes" -XX:SharedArchiveFile="$2.new" \
+    >"$data/log" 2>&1 8<&-; then
+    # A JVM does not verify the archive, so a power cut must not leave part of one under this name.
+    sync "$2.new" || sync
     mv -f -- "$2.new" "$2"
   fi
 )
 
+# balsa_is_private PATH: whether only this user and root can change what the absolute PATH leads to. The part of it that
+# does not exist yet is not checked.
+balsa_is_private() {
+  local path=$1 paths=(/) open
+  case $path in /*) ;; *) return 1 ;; esac
+  while [ -n "$path" ]; do
+    if [ -e "$path" ] || [ -L "$path" ]; then paths+=("$path"); fi
+    path=${path%/*}
+  done
+  # In a sticky directory, such as /tmp, others cannot replace this user's entries.
+  open=$(find "${paths[@]}" -prune \( -type l -o ! -user "$EUID" ! -user 0 \
+    -o \( -perm -020 -o -perm -002 \) ! \( -type d -perm -1000 \) \) -print 2>&1) && [ -z "$open" ]
+}
+
+# balsa_cache_name: the file name of the cached archive for this JVM and these jars.
+balsa_cache_name() {
+  local sum
+  sum=$(printf '%s\n' "$BALSA_JAVA_FILE" "$BALSA_JAVA_VERSION" "$BALSA_ROOT"/lib/*.jar | cksum)
+  printf 'classes-%s.jsa\n' "${sum%% *}"
+}
+
+# balsa_find_archive use|make: sets BALSA_ARCHIVE to the class-data archive of balsa-kv, which may not exist, or to nothing.
+# An unpacked distribution uses lib/classes.jsa if that is installed, and else one in the user's cache directory; `make`
+# creates that in the background.
+balsa_find_archive() {
+  local cache=${BALSA_CACHE_DIR-${XDG_CACHE_HOME:-${HOME:-}/.cache}/balsa} existing real file
+  BALSA_ARCHIVE=$BALSA_ROOT/examples/kv/target/run/classes.jsa
+  [ -n "$BALSA_PACKAGED" ] || return 0
+  BALSA_ARCHIVE=$BALSA_ROOT/lib/classes.jsa
+  [ ! -e "$BALSA_ARCHIVE" ] || return 0
+  BALSA_ARCHIVE=''
+  case $cache in /*) ;; *) return 0 ;; esac
+  # Follows symbolic links once, so that the path that is checked is the one that is used.
+  existing=$cache
+  while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
+  real=$(cd -P -- "$existing/" 2>/dev/null && pwd -P) || return 0
+  file=${real%/}${cache#"$existing"}/$(balsa_cache_name)
+  # The JVM runs the archive's contents as code.
+  balsa_is_private "$file" || return 0
+  # The JVM compares only the jars' sizes and modification times, which two builds can share. Unpacking sets the change time.
+  if [ -f "$file" ] && [ -z "$(find "$BALSA_JAVA_FILE" "$BALSA_ROOT/lib/" -cnewer "$file" -print -quit 2>&1)" ]; then
+    BALSA_ARCHIVE=$file
+  elif [ "$1" = make ]; then
+    # A new shell, so that no process but the member shows the member's arguments.
+    # shellcheck disable=SC2016 # expanded by that shell
+    (cd / && nice -n 10 "$BASH" -c '. "$1" && balsa_cache_archive "$2" "$3"' archiver \
+      "$BALSA_BIN/lib.sh" "$file" $$ &) </dev/null >/dev/null 2>&1
+  fi
+}
+
+# balsa_cache_archive ARCHIVE PID: makes the archive, once the member with this pid has had time to start.
+balsa_cache_archive() {
+  local archive=$1 second heap
+  for ((second = 1; second <= 15; second++)); do
+    sleep 1
+    kill -0 "$2" || break
+  done
+  # Not for --help, a subcommand or a start that fails.
+  [ "$second" -gt 3 ] || return 0
+  unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
+  # With under 3 GiB in the machine or container, a second JVM could get the member killed. The default heap is a quarter.
+  heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
+  [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
+  umask 077
+  balsa_is_private "$archive" && mkdir -p -- "${archive%/*}" && balsa_is_private "$archive" || return 0
+  # Removes the archives of former versions, and the lock of an attempt that failed.
+  find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa' -mtime +90 -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
+  mkdir -- "$archive.lock" || return 0
+  balsa_archive_classes "$(balsa_class_path examples/kv)" "$archive" strict
+  [ ! -e "$archive" ] || rmdir -- "$archive.lock"
+}
+
 # balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
 # that it does not fit goes without, and has nothing to say of that.
 balsa_exec_with_archive() {
-  # Netty's events for the flight recorder need a hundred classes that no archive takes.
-  local sharing=(--enable-native-access=ALL-UNNAMED -Xshare:auto -Dio.netty.jfr.enabled=false)
-  [ ! -e "$1" ] || sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
+  [ -n "${BALSA_JAVA_MAJOR:-}" ] || balsa_require_java
+  local sharing=(-Xshare:auto) package
+  # Half of a start's CPU time would go into compiling code that is busy only then: the JDK reading jars and generating classes,
+  # and the flag parser. What stays busy under load reaches the higher thresholds at once.
+  local compiler=(-XX:CompileCommand=quiet '-XX:CompileCommand=exclude,jdk.internal.org.objectweb.asm.Frame::*')
+  for package in java jdk sun picocli; do
+    compiler+=("-XX:CompileCommand=CompileThresholdScaling,$package.*::*,4.0")
+  done
+  if [ -e "$1" ]; then
+    sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
+    [ "$BALSA_JAVA_MAJOR" -lt 25 ] || sharing+=('-Xlog:aot*=off')
+  fi
   shift
-  exec "$BALSA_JAVA" "${sharing[@]}" "$@"
+  exec "$BALSA_JAVA" "${BALSA_START[@]}" "${sharing[@]}" "${compiler[@]}" "$@"
 }
 
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the

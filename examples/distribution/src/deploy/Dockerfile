@@ -6,6 +6,8 @@ ARG BASE=eclipse-temurin:21-jre
 FROM ${BASE}
 
 COPY . /opt/balsa
+# The class-data archive, with which a member starts faster. It fits only these jars and this JVM.
+RUN bash -c '. /opt/balsa/bin/lib.sh && balsa_archive_classes "$(balsa_class_path examples/kv)" /opt/balsa/lib/classes.jsa'
 RUN install -d -o 10001 -g 10001 -m 0700 /var/lib/balsa-kv
 
 # The data is in a subdirectory of the volume, which `balsa-kv rejoin` can move aside.

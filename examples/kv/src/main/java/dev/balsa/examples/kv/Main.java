@@ -14,6 +14,7 @@ import java.io.PrintStream;
 import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,10 +29,15 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    run(args, System.getenv());
+  }
+
+  /** Does not return, except after printing the help or the version. */
+  static void run(String[] args, Map<String, String> environment) {
     disableNameCache();
     String[] rest = args.length == 0 ? args : Arrays.copyOfRange(args, 1, args.length);
     if (args.length > 0 && args[0].equals("rejoin")) {
-      System.exit(RejoinCommand.run(rest, System::getenv));
+      System.exit(RejoinCommand.run(rest, environment::get));
     }
     if (args.length > 0 && args[0].equals("feature-level")) {
       System.exit(FeatureLevelCommand.run(rest));
@@ -40,9 +46,9 @@ public final class Main {
       System.exit(SetPeerUrlsCommand.run(rest));
     }
     if (args.length > 0 && args[0].equals("snapshot")) {
-      System.exit(SnapshotCommand.run(rest, System::getenv));
+      System.exit(SnapshotCommand.run(rest, environment::get));
     }
-    CommandLine parser = ServerCommand.parser(System::getenv);
+    CommandLine parser = ServerCommand.parser(environment::get);
     MemberConfig config;
     try {
       CommandLine.ParseResult parsed = parser.parseArgs(args);
@@ -54,19 +60,18 @@ public final class Main {
       setUpLogging(command.logLevel());
       sendLogTo(command.logOutputs(), parser);
       config = command.call();
-      command.warnings(System.getenv()).forEach(LoggerFactory.getLogger(Main.class)::warn);
+      command.warnings(environment).forEach(LoggerFactory.getLogger(Main.class)::warn);
     } catch (ParameterException e) {
       System.err.println("balsa-kv: " + e.getMessage());
       System.err.println("balsa-kv --help lists the flags");
       System.exit(Ending.MISUSED);
       return;
     }
-    run(config);
+    serve(config, environment.get("NOTIFY_SOCKET"));
   }
 
-  private static void run(MemberConfig config) {
-    Supervisor supervisor =
-        new Supervisor(config, () -> SystemdNotifier.notifyReady(System.getenv("NOTIFY_SOCKET")));
+  private static void serve(MemberConfig config, String notifySocket) {
+    Supervisor supervisor = new Supervisor(config, () -> SystemdNotifier.notifyReady(notifySocket));
     Thread stop =
         new Thread(
             () -> {
@@ -124,7 +129,7 @@ public final class Main {
   }
 
   /** Must come before anything logs. */
-  static void setUpLogging(String name) {
+  private static void setUpLogging(String name) {
     String level = name.equals("panic") || name.equals("fatal") ? "off" : name;
     String prefix = "org.slf4j.simpleLogger.";
     System.setProperty(prefix + "defaultLogLevel", level.equals("info") ? "warn" : level);

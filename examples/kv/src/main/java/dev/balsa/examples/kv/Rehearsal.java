@@ -2,21 +2,41 @@
 package dev.balsa.examples.kv;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.examples.kv.launcher.ClusterCommand;
+import dev.balsa.examples.kv.probe.Probe;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
+import dev.balsa.examples.kv.proto.CompactionRequest;
+import dev.balsa.examples.kv.proto.Compare;
+import dev.balsa.examples.kv.proto.DeleteRangeRequest;
 import dev.balsa.examples.kv.proto.KVGrpc;
+import dev.balsa.examples.kv.proto.LeaseGrantRequest;
+import dev.balsa.examples.kv.proto.LeaseGrpc;
+import dev.balsa.examples.kv.proto.LeaseKeepAliveRequest;
+import dev.balsa.examples.kv.proto.LeaseRevokeRequest;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
 import dev.balsa.examples.kv.proto.MemberListRequest;
 import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RangeRequest;
+import dev.balsa.examples.kv.proto.RequestOp;
 import dev.balsa.examples.kv.proto.StatusRequest;
+import dev.balsa.examples.kv.proto.TxnRequest;
+import dev.balsa.examples.kv.proto.WatchCreateRequest;
+import dev.balsa.examples.kv.proto.WatchGrpc;
+import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.StartException;
 import dev.balsa.examples.kv.trial.Ports;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine;
@@ -26,57 +46,143 @@ import picocli.CommandLine;
  * have the JVM note which classes that takes, and keep them in an archive that members start from.
  */
 final class Rehearsal {
-  private static final int PATIENCE_SECONDS = 30;
+  private static final int PATIENCE_SECONDS = 60;
+  private static final int MEMBERS = 3;
+  private static final int SNAPSHOT_ENTRIES = 10;
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  private Rehearsal() {}
+  private final Path directory;
 
-  /** The one argument is a directory to play in. */
-  public static void main(String[] arguments) throws IOException, StartException {
+  /** The members' client ports, then their peer ports, then two for the launcher. */
+  private final int firstPort = Ports.reserve(2 * MEMBERS + 2);
+
+  private Rehearsal(Path directory) {
+    this.directory = directory;
+  }
+
+  /** The one argument is a directory to play in. Exits with 0 if all steps have worked. */
+  public static void main(String[] arguments) {
     // A build waits for this, and can do without it.
     CompletableFuture.delayedExecutor(PATIENCE_SECONDS, TimeUnit.SECONDS)
-        .execute(() -> System.exit(1));
-    Main.setUpLogging("info");
-    Path directory = Path.of(arguments[0]);
-    String firstUrl = freeUrl();
-    String secondUrl = freeUrl();
-    String cluster = "first=" + firstUrl + ",second=" + secondUrl;
-    try (KvMember first = start(directory, "first", firstUrl, cluster);
-        KvMember second = start(directory, "second", secondUrl, cluster)) {
-      call(first);
-      call(second);
+        .execute(() -> Runtime.getRuntime().halt(1));
+    try {
+      Rehearsal rehearsal = new Rehearsal(Path.of(arguments[0]));
+      rehearsal.runCluster();
+      rehearsal.runLauncherAndExit();
+    } catch (Exception e) {
+      e.printStackTrace();
+    } finally {
+      Runtime.getRuntime().halt(1);
     }
   }
 
-  private static String freeUrl() {
-    return "http://127.0.0.1:" + Ports.reserve();
+  private void runCluster()
+      throws IOException, InterruptedException, StartException, StatusException {
+    // With no environment: ETCD_CONFIG_FILE would start it on a real member's data.
+    new Thread(() -> Main.run(flags(0), Map.of())).start();
+    // Main must be the first to use a logger. By the time this exists, it has.
+    while (!Files.exists(directory.resolve("m0"))) {
+      Thread.sleep(20);
+    }
+    ManagedChannel first = connect(firstPort);
+    try (KvMember second = start(1)) {
+      try (KvMember third = start(2)) {
+        // At least one of them forwards to the leader.
+        call(first);
+        call(connect(third.clientPort()));
+      }
+      // The third member recovers its log, and then needs a snapshot.
+      call(connect(second.clientPort()));
+      call(first);
+      try (KvMember third = start(2)) {
+        call(connect(third.clientPort()));
+        URI.create(url(0) + "/readyz").toURL().openConnection(Proxy.NO_PROXY).getContentLength();
+        Probe.metrics("127.0.0.1:" + firstPort);
+      }
+    }
   }
 
-  private static KvMember start(Path directory, String name, String peerUrl, String cluster)
-      throws IOException, StartException {
+  /** Its member is a program that ends at once. Main's shutdown hook sets the exit status, 0. */
+  private void runLauncherAndExit() throws InterruptedException {
+    System.setProperty("balsa.kv", "true");
+    ClusterCommand.main(
+        new String[] {
+          "up",
+          "--members=1",
+          "--data-dir=" + directory.resolve("launcher"),
+          "--client-port=" + (firstPort + 2 * MEMBERS),
+          "--peer-port=" + (firstPort + 2 * MEMBERS + 1)
+        });
+  }
+
+  private String url(int portOffset) {
+    return "http://127.0.0.1:" + (firstPort + portOffset);
+  }
+
+  private String[] flags(int member) {
+    return new String[] {
+      "--name=m" + member,
+      "--data-dir=" + directory.resolve("m" + member),
+      "--wal-segment-mib=1",
+      "--snapshot-count=" + SNAPSHOT_ENTRIES,
+      "--snapshot-catchup-entries=0",
+      "--corrupt-check-time=100ms",
+      "--listen-client-urls=" + url(member),
+      "--advertise-client-urls=" + url(member),
+      "--listen-peer-urls=" + url(MEMBERS + member),
+      "--initial-advertise-peer-urls=" + url(MEMBERS + member),
+      "--initial-cluster=m0=%s,m1=%s,m2=%s"
+          .formatted(url(MEMBERS), url(MEMBERS + 1), url(MEMBERS + 2))
+    };
+  }
+
+  private KvMember start(int member) throws StartException {
     CommandLine parser = ServerCommand.parser(variable -> null);
-    parser.parseArgs(
-        "--name=" + name,
-        "--data-dir=" + directory.resolve(name),
-        "--wal-segment-mib=1",
-        "--listen-client-urls=" + freeUrl(),
-        "--listen-peer-urls=" + peerUrl,
-        "--initial-cluster=" + cluster);
+    parser.parseArgs(flags(member));
     return KvMember.start(parser.<ServerCommand>getCommand().call());
   }
 
-  private static void call(KvMember member) {
+  private static ManagedChannel connect(int port) throws InterruptedException {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort()).usePlaintext().build();
-
-    try {
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-      kv.range(RangeRequest.newBuilder().setKey(KEY).build());
-      kv.put(PutRequest.newBuilder().setKey(KEY).build());
-      MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
-      ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
-    } finally {
-      channel.shutdownNow();
+        NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+    while (channel.getState(true) != ConnectivityState.READY) {
+      Thread.sleep(20);
+      channel.resetConnectBackoff();
     }
+    return channel;
+  }
+
+  private static void call(ManagedChannel channel) throws InterruptedException, StatusException {
+    KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
+    kv.range(RangeRequest.newBuilder().setKey(KEY).build());
+    MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
+    ClusterGrpc.newBlockingStub(channel).memberList(MemberListRequest.getDefaultInstance());
+
+    var watch = WatchGrpc.newBlockingV2Stub(channel).watch();
+    WatchCreateRequest create = WatchCreateRequest.newBuilder().setKey(KEY).build();
+    watch.write(WatchRequest.newBuilder().setCreateRequest(create).build());
+    watch.read();
+
+    var leases = LeaseGrpc.newBlockingV2Stub(channel);
+    long lease = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build()).getID();
+    var keepAlive = leases.leaseKeepAlive();
+    keepAlive.write(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    keepAlive.read();
+    keepAlive.cancel("done", null);
+
+    PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).setLease(lease).build();
+    long revision = kv.put(put).getHeader().getRevision();
+    kv.txn(
+        TxnRequest.newBuilder()
+            .addCompare(Compare.newBuilder().setKey(KEY).setVersion(1))
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put))
+            .build());
+    watch.read();
+    watch.cancel("done", null);
+
+    kv.range(RangeRequest.newBuilder().setKey(KEY).build());
+    kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
+    leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
   }
 }
