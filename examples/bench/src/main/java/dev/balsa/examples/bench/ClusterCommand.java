@@ -25,7 +25,10 @@ import picocli.CommandLine.Spec;
     description = {
       "Clients of a running cluster that speaks etcd's v3 API, each with one request outstanding.",
       "Each figure is the median over the rounds. With --against the rounds of the two clusters"
-          + " alternate, so that a noisy neighbour meets both, and ratios are printed."
+          + " alternate, so that a noisy neighbour meets both, and ratios are printed.",
+      "CPU time and disk bytes are summed over the members, if all are local Linux processes. Disk"
+          + " bytes are write_bytes of /proc/PID/io, which counts whole page-cache folios: for a"
+          + " log that was read at a restart, it can far exceed what the device receives."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class)
