@@ -80,6 +80,8 @@ balsa_require_java() {
   BALSA_START=(-Dio.netty.jfr.enabled=false)
   # Nothing is localized, and the log's date format would otherwise index a thousand locales.
   BALSA_START+=(-Djava.locale.providers=SPI)
+  # Looking for Groovy would open every jar.
+  BALSA_START+=(-Dpicocli.disable.closures=true)
   # Older JVMs do not warn without this option, and with it they cannot use the archived module graph.
   [ "$BALSA_JAVA_MAJOR" -lt 22 ] || BALSA_START+=(--enable-native-access=ALL-UNNAMED)
 }

@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public abstract sealed class Member permits MemberProcess, DetachedMember {
+  /** How often all members are asked, and checked for having ended, while some do not serve. */
+  private static final Duration FULL_ROUND_INTERVAL = Duration.ofMillis(500);
+
   private final int number;
   private final String name;
   private final int clientPort;
@@ -146,23 +149,35 @@ public abstract sealed class Member permits MemberProcess, DetachedMember {
     Map<M, String> ended = new LinkedHashMap<>();
     members.forEach(member -> waiting.put(member, ""));
     long startNanos = System.nanoTime();
-    Processes.await(
-        timeout,
-        () -> {
-          Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
-          for (M member : List.copyOf(waiting.keySet())) {
-            String failure = member.tryRead(waited);
-            if (failure == null) {
-              waiting.remove(member);
-            } else {
-              waiting.put(member, "does not serve after " + timeout.toSeconds() + " s: " + failure);
-            }
-          }
-          members.stream()
-              .filter(member -> !member.isAlive())
-              .forEach(member -> ended.put(member, "ended instead of serving"));
-          return waiting.isEmpty() || !ended.isEmpty();
-        });
-    return ended.isEmpty() ? waiting : ended;
+    Duration nextFullRound = Duration.ZERO;
+    while (true) {
+      Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+      boolean isLast = waited.compareTo(timeout) >= 0;
+      // Polling takes CPU time from the members, so most rounds end at the first that fails.
+      boolean isFull = isLast || waited.compareTo(nextFullRound) >= 0;
+      if (isFull) {
+        nextFullRound = waited.plus(FULL_ROUND_INTERVAL);
+      }
+      for (M member : List.copyOf(waiting.keySet())) {
+        String failure = member.tryRead(waited);
+        if (failure == null) {
+          waiting.remove(member);
+          continue;
+        }
+        waiting.put(member, "does not serve after " + timeout.toSeconds() + " s: " + failure);
+        if (!isFull) {
+          break;
+        }
+      }
+      if (isFull || waiting.isEmpty()) {
+        members.stream()
+            .filter(member -> !member.isAlive())
+            .forEach(member -> ended.put(member, "ended instead of serving"));
+      }
+      if (isLast || waiting.isEmpty() || !ended.isEmpty()) {
+        return ended.isEmpty() ? waiting : ended;
+      }
+      Processes.sleep(Processes.POLL_MILLIS);
+    }
   }
 }
