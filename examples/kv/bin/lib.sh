@@ -237,12 +237,11 @@ balsa_find_archive() {
   while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
   real=$(cd -P -- "$existing/" 2>/dev/null && pwd -P) || return 0
   file=${real%/}${cache#"$existing"}/$(balsa_cache_name)
-  # The JVM runs the archive's contents as code.
-  balsa_is_private "$file" || return 0
   # The JVM compares only the jars' sizes and modification times, which two builds can share. Unpacking sets the change time.
   if [ -f "$file" ] && [ -z "$(find "$BALSA_JAVA_FILE" "$BALSA_ROOT/lib/" -cnewer "$file" -print -quit 2>&1)" ]; then
-    BALSA_ARCHIVE=$file
-  elif [ "$1" = make ]; then
+    # The JVM runs the archive's contents as code.
+    if [ -O "$file" ] && balsa_is_private "$file"; then BALSA_ARCHIVE=$file; fi
+  elif [ "$1" = make ] && balsa_is_private "$file"; then
     # A new shell, so that no process but the member shows the member's arguments.
     # shellcheck disable=SC2016 # expanded by that shell
     (cd / && nice -n 10 "$BASH" -c '. "$1" && balsa_cache_archive "$2" "$3"' archiver \
@@ -264,7 +263,7 @@ balsa_cache_archive() {
   heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
   [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
   umask 077
-  balsa_is_private "$archive" && mkdir -p -- "${archive%/*}" && balsa_is_private "$archive" || return 0
+  mkdir -p -- "${archive%/*}" && balsa_is_private "$archive" || return 0
   # Removes the archives of former versions, and the lock of an attempt that failed.
   find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa' -mtime +90 -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
   mkdir -- "$archive.lock" || return 0
@@ -276,19 +275,13 @@ balsa_cache_archive() {
 # that it does not fit goes without, and has nothing to say of that.
 balsa_exec_with_archive() {
   [ -n "${BALSA_JAVA_MAJOR:-}" ] || balsa_require_java
-  local sharing=(-Xshare:auto) package
-  # Half of a start's CPU time would go into compiling code that is busy only then: the JDK reading jars and generating classes,
-  # and the flag parser. What stays busy under load reaches the higher thresholds at once.
-  local compiler=(-XX:CompileCommand=quiet '-XX:CompileCommand=exclude,jdk.internal.org.objectweb.asm.Frame::*')
-  for package in java jdk sun picocli; do
-    compiler+=("-XX:CompileCommand=CompileThresholdScaling,$package.*::*,4.0")
-  done
+  local sharing=(-Xshare:auto)
   if [ -e "$1" ]; then
     sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
     [ "$BALSA_JAVA_MAJOR" -lt 25 ] || sharing+=('-Xlog:aot*=off')
   fi
   shift
-  exec "$BALSA_JAVA" "${BALSA_START[@]}" "${sharing[@]}" "${compiler[@]}" "$@"
+  exec "$BALSA_JAVA" "${BALSA_START[@]}" "${sharing[@]}" "$@"
 }
 
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the
