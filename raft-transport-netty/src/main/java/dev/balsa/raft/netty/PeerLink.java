@@ -133,9 +133,15 @@ final class PeerLink {
     return (int) Math.min(Integer.MAX_VALUE, bytes);
   }
 
-  /** Wakes the event loop if something is queued and nobody has yet. */
+  /** Writes what is queued; from another thread, wakes the event loop unless somebody has. */
   void flush() {
-    if (!queue.isEmpty() && drainScheduled.compareAndSet(false, true)) {
+    if (queue.isEmpty()) {
+      return;
+    }
+    if (loop.inEventLoop()) {
+      // As a task it would wait until the caller has woken its log and applied a batch.
+      drain();
+    } else if (drainScheduled.compareAndSet(false, true)) {
       execute(this::drainScheduled);
     }
   }
