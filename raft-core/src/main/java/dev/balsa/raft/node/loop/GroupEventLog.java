@@ -200,11 +200,14 @@ final class GroupEventLog {
     Membership membership = now.membership();
     boolean isNew = !membership.id().equals(before.membership().id());
     boolean isNewlyCommitted = isCommitted(now) && !membership.id().equals(committed.id());
+    if (!isNew && !isNewlyCommitted) {
+      return;
+    }
     String name = "configuration at index " + membership.id().index();
     if (isNew) {
       String state = isCommitted(now) ? " is committed: " : " takes effect: ";
       info(name + state + describe(membership));
-    } else if (isNewlyCommitted) {
+    } else {
       info(name + " is committed");
     }
     if (isNewlyCommitted) {
