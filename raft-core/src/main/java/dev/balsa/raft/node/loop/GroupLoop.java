@@ -86,6 +86,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
   private final TaskQueue messages = new TaskQueue();
+  private final CommitNotices notices = new CommitNotices();
   private final RequestInbox requests;
   private final Consumer<Request<?>> requestHandler;
 
@@ -484,7 +485,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
     foundingLevel.update();
     passTime();
     clients.flush();
-    int sent = raw.hasReady() ? takeReady() : 0;
+    int sent = raw.hasReady() ? takeReady() : send(notices.exchange(List.of(), false));
     sent += sleep.advance(ready, clients.isIdle() && repair.isIdle());
     // No later iteration may come to refresh it.
     isStatusOld |= sleep.isAsleep();
@@ -496,7 +497,12 @@ public final class GroupLoop<R> extends TickWheel.Timer
     if (ready.membership() != null) {
       host.peers().onMembership(id(), ready.membership());
     }
-    int sent = send(ready.messages());
+    // With a thread of its own, the state machine answers too late for the next iteration.
+    boolean answersNow = context.options.applyOnLoop() && !ready.committed().isEmpty();
+    int sent = send(notices.exchange(ready.messages(), answersNow));
+    if (!notices.isEmpty()) {
+      takePart();
+    }
     return work.promisesNothing(ready) ? sent + send(ready.messagesAfterPersist()) : sent;
   }
 
