@@ -8,13 +8,14 @@ import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The idle strategies of one Aeron member. Under load they are Aeron's own: {@code backoff}, or the
- * alias in the system property {@code bench.aeron.idle}, such as {@code yield} or {@code sleep-ns}.
- * Between runs they sleep, so that Aeron's polling takes no CPU from the library being measured.
+ * The idle strategies of one Aeron member. Under load they are Aeron's own: {@code yield}, or the
+ * alias in the system property {@code bench.aeron.idle}, such as {@code backoff} or {@code
+ * sleep-ns}. Between runs they sleep, so that Aeron's polling takes no CPU from the library being
+ * measured.
  */
 @NullMarked
 final class AeronIdling {
-  private static final String STRATEGY = System.getProperty("bench.aeron.idle", "backoff");
+  private static final String STRATEGY = System.getProperty("bench.aeron.idle", "yield");
   private static final long REST_AFTER_MILLIS = 1000;
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

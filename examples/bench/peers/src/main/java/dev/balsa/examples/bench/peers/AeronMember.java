@@ -31,8 +31,9 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p><b>Threads.</b> Aeron's threads poll instead of blocking, and it is fastest with a spinning
  * core for each. Three members on a small machine do not have those, so the driver and the archive
- * use their {@code SHARED} modes, which leaves four threads per member, with the default backoff
- * idle strategy (see {@link AeronIdling}). The results do not predict Aeron on dedicated cores.
+ * use their {@code SHARED} modes, which leaves four threads per member, with the yielding idle
+ * strategy, which on two cores beats backoff and sleeping (see {@link AeronIdling}). The results do
+ * not predict Aeron on dedicated cores.
  *
  * <p><b>Other settings.</b> As in Aeron's own samples, the driver's buffers are in {@code
  * /dev/shm}, the MTU is 8 KiB and Agrona's bounds checks are off.

@@ -39,13 +39,19 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Durability.</b> {@code unsafe-flush} stays off, so the log is synced before it counts.
  *
  * <p><b>Settings.</b> Ratis's configuration reference recommends nothing beyond the defaults. Two
- * changes follow Apache Ozone's tuning of Ratis: next to no wait between AppendEntries calls (the
- * default is 1 ms), and no log entries that record the commit index. The election timeout is the
- * other libraries' 1 s, since 150 ms causes elections on a busy machine.
+ * changes follow Apache Ozone's tuning of Ratis: followers do not finish one AppendEntries call
+ * before they start the next ({@code append-entries.compose}), and no log entries record the commit
+ * index. The election timeout is the other libraries' 1 s, since 150 ms causes elections on a busy
+ * machine.
+ *
+ * <p><b>Batching.</b> On two cores Ratis sends nearly every command in a call of its own. The
+ * system property {@code bench.ratis.waitMillis} sets the least time between calls (Ratis's default
+ * is 1). 10 forces batches and gives several times the throughput, but delays a lone command.
  */
 @NullMarked
 final class RatisMember implements Proposer {
   private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
+  private static final int WAIT_MILLIS = Integer.getInteger("bench.ratis.waitMillis", 1);
 
   private final ClientId client = ClientId.randomId();
   private final AtomicLong calls = new AtomicLong();
@@ -84,8 +90,9 @@ final class RatisMember implements Proposer {
     GrpcConfigKeys.Server.setPort(properties, arguments.address().getPort());
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(properties, false);
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(
-        properties, TimeDuration.valueOf(1, TimeUnit.MICROSECONDS));
+        properties, TimeDuration.valueOf(WAIT_MILLIS, TimeUnit.MILLISECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.valueOf(1, TimeUnit.SECONDS));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.valueOf(2, TimeUnit.SECONDS));
     return properties;
