@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | cluster | cold-start | failover | restart",
+        "core | wal | library | groups | state | cluster | cold-start | memory | failover | restart",
     subcommands = {
       ClusterCommand.class,
       ColdStartCommand.class,
@@ -25,6 +25,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       GroupsCommand.class,
       LibraryCommand.class,
+      MemoryCommand.class,
       RestartCommand.class,
       StateCommand.class,
       WalCommand.class
@@ -66,8 +67,8 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: core, wal, library, groups, state, cluster, cold-start, failover or"
-            + " restart");
+        "say what to measure: core, wal, library, groups, state, cluster, cold-start, memory,"
+            + " failover or restart");
   }
 
   /** As the jar's manifest has it. */

@@ -7,7 +7,6 @@ import dev.balsa.examples.bench.cluster.Workload;
 import dev.balsa.examples.bench.measure.Measurement;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +17,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** Measures newly launched clusters. */
@@ -80,19 +78,19 @@ final class ColdStartCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    requireRange("--rounds", rounds, 1, 1000);
-    requireRange("--seconds", seconds, 0.1, 3600);
-    requireRange("--periods", periods, 1, 1000);
-    requireRange("--clients", clients, 1, 10_000);
-    requireRange("--value-bytes", valueBytes, 0, 1 << 20);
-    requireRange("--max-warm-ups", maxWarmUps, 0, 1000);
+    OptionRanges.require(spec, "--rounds", rounds, 1, 1000);
+    OptionRanges.require(spec, "--seconds", seconds, 0.1, 3600);
+    OptionRanges.require(spec, "--periods", periods, 1, 1000);
+    OptionRanges.require(spec, "--clients", clients, 1, 10_000);
+    OptionRanges.require(spec, "--value-bytes", valueBytes, 0, 1 << 20);
+    OptionRanges.require(spec, "--max-warm-ups", maxWarmUps, 0, 1000);
 
     List<Program> all = new ArrayList<>(List.of(new Program(programs.program(), "")));
     javaOptions.forEach(options -> all.add(new Program(programs.program(), options.strip())));
     int candidates = all.size();
     programs.against().ifPresent(file -> all.add(new Program(file, "")));
     Comparison comparison =
-        new Comparison("cold-start", all.stream().map(this::name).toList(), candidates);
+        new Comparison("cold-start", all.stream().map(programs::name).toList(), candidates);
 
     warmUp(all.get(0), all.get(programs.against().isPresent() ? candidates : 0));
     long errors = 0;
@@ -139,7 +137,7 @@ final class ColdStartCommand implements Callable<Integer> {
         Locale.ROOT,
         "%s, %s: first write %.0f ms, puts/s %s, %d errors, load generator's JIT %d ms%n",
         phase,
-        name(program),
+        programs.name(program),
         start.firstWriteMillis(),
         start.periods().stream().map(period -> Math.round(period.operationsPerSecond())).toList(),
         start.errors(),
@@ -153,30 +151,9 @@ final class ColdStartCommand implements Callable<Integer> {
     comparison.add("load start, ms", target, start.loadStartMillis());
     for (int i = 0; i < periods; i++) {
       Measurement period = start.periods().get(i);
-      String span = text(i * seconds) + "-" + text((i + 1) * seconds) + " s";
+      String span = OptionRanges.text(i * seconds) + "-" + OptionRanges.text((i + 1) * seconds) + " s";
       comparison.add("puts/s, " + span, target, period.operationsPerSecond());
       comparison.add("p99 ms, " + span, target, period.p99Micros() / 1e3);
     }
-  }
-
-  /** The file name and options; the whole path if two builds of one program are compared. */
-  private String name(Program program) {
-    Path name = program.file().getFileName();
-    boolean ambiguous =
-        programs.program().endsWith(name)
-            && programs.against().filter(other -> other.endsWith(name)).isPresent();
-    return ((ambiguous ? program.file() : name) + " " + program.javaOptions()).strip();
-  }
-
-  private void requireRange(String option, double value, double min, double max) {
-    if (!(value >= min && value <= max)) {
-      throw new ParameterException(
-          spec.commandLine(),
-          "%s must be %s to %s, but is %s".formatted(option, text(min), text(max), text(value)));
-    }
-  }
-
-  private static String text(double number) {
-    return String.format(Locale.ROOT, "%.3f", number).replaceFirst("\\.?0+$", "");
   }
 }

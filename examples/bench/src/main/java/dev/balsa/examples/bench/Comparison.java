@@ -102,7 +102,7 @@ final class Comparison {
 
   private static String text(double value) {
     return Double.isFinite(value)
-        ? String.format(Locale.ROOT, value < 100 ? "%.1f" : "%.0f", value)
+        ? String.format(Locale.ROOT, value < 10 ? "%.3f" : value < 100 ? "%.1f" : "%.0f", value)
         : "-";
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench;
 
+import dev.balsa.examples.bench.cluster.ColdStart.Program;
 import dev.balsa.examples.bench.cluster.TimedCluster;
 import dev.balsa.examples.kv.launcher.LocalCluster;
 import java.io.IOException;
@@ -40,6 +41,15 @@ final class LocalClusters {
 
   Optional<Path> against() {
     return Optional.ofNullable(against);
+  }
+
+  /** The file name and options; the whole path if two builds of one program are compared. */
+  String name(Program program) {
+    Path name = program.file().getFileName();
+    boolean ambiguous =
+        program().endsWith(name)
+            && against().filter(other -> other.endsWith(name)).isPresent();
+    return ((ambiguous ? program.file() : name) + " " + program.javaOptions()).strip();
   }
 
   Scratch scratch() throws IOException {

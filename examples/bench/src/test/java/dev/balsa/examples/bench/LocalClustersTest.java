@@ -85,6 +85,19 @@ class LocalClustersTest {
   }
 
   @Test
+  @Tag("extended")
+  void memoryReportsEveryPhase() {
+    int exit = run("memory", "--megabytes=2", "--rounds=1", "--seconds=0.2", "--clients=2");
+    assertThat(exit).as(err.toString()).isZero();
+    for (String phase : List.of("fill", "puts", "restart")) {
+      assertThat(out.toString())
+          .containsPattern(phase + ": resident / data +([1-9][0-9.]+|-) ")
+          .containsPattern(phase + ": GC pause / timeout +[0-9.]+ ");
+    }
+    assertThat(directory).isDirectoryNotContaining("glob:**balsa-bench*");
+  }
+
+  @Test
   void aProgramThatEndsIsReportedWithItsLastWords() throws IOException {
     program = directory.resolve("member");
     Files.writeString(program, "#!/bin/sh\necho no such flag\nexit 3\n");

@@ -27,7 +27,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A local cluster of three that measures when its members answer again. Requests are sent at a
+ * A local cluster, of three by default, that measures when its members answer again. Requests are sent at a
  * fixed rate without waiting for replies, so one that hangs does not distort the measurement.
  */
 @NullMarked
@@ -40,7 +40,11 @@ public final class TimedCluster extends LocalCluster {
   private final ScheduledExecutorService probes = Executors.newSingleThreadScheduledExecutor();
 
   public TimedCluster(Path program, List<String> flags, Path directory) {
-    super(List.of(program.toString()), flags, List.of("m0", "m1", "m2"), directory, directory);
+    this(program, flags, List.of("m0", "m1", "m2"), directory);
+  }
+
+  TimedCluster(Path program, List<String> flags, List<String> names, Path directory) {
+    super(List.of(program.toString()), flags, names, directory, directory);
     this.program = program;
   }
 

@@ -16,6 +16,8 @@ public final class Workload {
   /** Keys have eight digits. */
   public static final int MAX_KEYS = 100_000_000;
 
+  public static final int KEY_BYTES = 8;
+
   private static final int VALUES = 64;
 
   private final int keys;
@@ -35,6 +37,11 @@ public final class Workload {
 
   int keys() {
     return keys;
+  }
+
+  /** The size of a key and its value. */
+  int putBytes() {
+    return KEY_BYTES + values.get(0).size();
   }
 
   SplittableRandom random(int client) {
