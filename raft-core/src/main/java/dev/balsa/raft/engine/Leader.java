@@ -398,6 +398,18 @@ final class Leader implements Role {
     return replicator.peers();
   }
 
+  /** The last index that every peer has, except those being probed or sent a snapshot. */
+  long replicatedToAll() {
+    long index = Long.MAX_VALUE;
+    List<Progress> peers = replicator.peers();
+    for (int i = 0; i < peers.size(); i++) {
+      if (peers.get(i).state() == ProgressState.REPLICATE) {
+        index = Math.min(index, peers.get(i).match());
+      }
+    }
+    return index;
+  }
+
   // ---------------------------------------------------------------- for people
 
   List<Status.PeerProgress> progress() {

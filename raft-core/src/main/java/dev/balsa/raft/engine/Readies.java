@@ -287,6 +287,7 @@ public final class Readies {
   /** The state machine has everything up to {@code index}. */
   public void onApplied(long index) {
     raft.log().onApplied(index);
+    raft.log().release(raft.role() instanceof Leader leading ? leading.replicatedToAll() : index);
     if (raft.trace() != null) {
       raft.trace().on(new TraceEvent.Applied(index));
     }

@@ -28,6 +28,9 @@ public final class RaftLog {
   /** The answer of {@link #termOf} for an index whose term is not known any more, or not yet. */
   public static final long UNKNOWN_TERM = -1;
 
+  /** How many bytes of entries {@link #release} leaves, for a change of leader and for repairs. */
+  private static final long RESERVE_BYTES = 1 << 20;
+
   private final TermRuns runs;
   private final EntryCache cache;
   private long cacheBytes;
@@ -298,6 +301,16 @@ public final class RaftLog {
   public void limitCache(long maxBytes) {
     cacheBytes = maxBytes;
     evict();
+  }
+
+  /**
+   * Evicts applied entries up to {@code index}, which no peer needs, except for a small reserve. If
+   * they stayed until the cache is full, the GC would copy each one to its old generation.
+   */
+  public void release(long index) {
+    while (cache.bytes() > RESERVE_BYTES && cache.firstIndex() <= Math.min(index, applied)) {
+      cache.evictFirst();
+    }
   }
 
   /** How many bytes of entries are in memory. */

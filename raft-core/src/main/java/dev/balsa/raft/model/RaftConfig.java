@@ -29,7 +29,8 @@ import java.util.Objects;
  * @param maxUncommittedBytes how many appended and not yet committed bytes a leader takes on
  * @param maxBytesPerApply the most bytes handed to the state machine at once, at least one entry
  * @param maxUnappliedBytes how many bytes may be at the state machine and not yet applied
- * @param entryCacheBytes how many bytes of durable entries are kept in memory
+ * @param entryCacheBytes how many bytes of durable entries are kept in memory, at most. Of those
+ *     that are applied and that no follower in replication lacks, at most 1 MiB is kept
  */
 public record RaftConfig(
     MemberId self,

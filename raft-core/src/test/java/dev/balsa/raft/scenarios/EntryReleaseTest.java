@@ -37,8 +37,9 @@ class EntryReleaseTest {
 
   @Test
   void onlyTheReserveStaysOnceAllHaveThem() {
-    TestNode leader = leader(false);
+    TestNode leader = leader(true);
     leader.receive(leader.peer(3).accepts(1, 6), leader.peer(2).accepts(1, 6));
+    leader.holdApplies(false);
     assertThat(cached(leader)).containsExactly(5L, 6L);
   }
 
