@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
  * separators[i + 1]}; the first separator is not looked at, everything lower goes there too.
  */
 final class BranchNode extends Node {
-  final byte[][] separators;
+  byte[][] separators;
   final Node[] children;
 
   BranchNode(Object owner) {
@@ -23,7 +23,8 @@ final class BranchNode extends Node {
 
   private BranchNode(Object owner, BranchNode from) {
     super(owner);
-    separators = from.separators.clone();
+    separators = from.separators;
+    sharesKeys = true;
     children = from.children.clone();
     size = from.size;
     live = from.live;
@@ -70,6 +71,7 @@ final class BranchNode extends Node {
     live -= child.live;
     child.remove(owner, key);
     live += child.live;
+    separators = editableKeys(separators);
     if (child.size == 0) {
       size--;
       System.arraycopy(separators, i + 1, separators, i, size - i);
@@ -90,6 +92,7 @@ final class BranchNode extends Node {
 
   /** Makes {@code child} the i-th. */
   void adopt(int i, Node child) {
+    separators = editableKeys(separators);
     System.arraycopy(separators, i, separators, i + 1, size - i);
     System.arraycopy(children, i, children, i + 1, size - i);
     separators[i] = child.lowestKey();
@@ -104,6 +107,7 @@ final class BranchNode extends Node {
     upper.size = size - kept;
     System.arraycopy(separators, kept, upper.separators, 0, upper.size);
     System.arraycopy(children, kept, upper.children, 0, upper.size);
+    separators = editableKeys(separators);
     Arrays.fill(separators, kept, size, null);
     Arrays.fill(children, kept, size, null);
     size = kept;

@@ -5,17 +5,25 @@ package dev.balsa.examples.kv.store;
  * The versions of one key, the newest first, as an immutable list.
  *
  * <p>The links are cells of their own and not a field of {@link KeyVersion}: the revision log holds
- * versions too, and would keep every older one alive through them.
- *
- * @param newest the newest version
- * @param older the rest, null if there is none
+ * versions too, and would keep every older one alive through them. The oldest version needs no
+ * link and ends the list itself, so a key with one version has no cell.
  */
-record History(KeyVersion newest, History older) {
+abstract class History {
+  /** This version before {@code older}, which is null if there is none. */
+  static History of(KeyVersion newest, History older) {
+    return older == null ? newest : new Cell(newest, older);
+  }
+
+  abstract KeyVersion newest();
+
+  /** The rest, null if there is none. */
+  abstract History older();
+
   /** The version that was in force at {@code revision}: perhaps a tombstone, or null for none. */
   KeyVersion at(long revision) {
-    for (History cell = this; cell != null; cell = cell.older) {
-      if (cell.newest.modRevision() <= revision) {
-        return cell.newest;
+    for (History cell = this; cell != null; cell = cell.older()) {
+      if (cell.newest().modRevision() <= revision) {
+        return cell.newest();
       }
     }
     return null;
@@ -31,36 +39,56 @@ record History(KeyVersion newest, History older) {
   History compacted(long revision) {
     int newer = 0;
     History cell = this;
-    while (cell != null && cell.newest.modRevision() > revision) {
+    while (cell != null && cell.newest().modRevision() > revision) {
       newer++;
-      cell = cell.older;
+      cell = cell.older();
     }
     if (cell == null) {
       return this;
     }
-    boolean keep = !cell.newest.isTombstone() || cell.newest.modRevision() == revision;
-    if (keep && cell.older == null) {
+    boolean keep = !cell.newest().isTombstone() || cell.newest().modRevision() == revision;
+    if (keep && cell.older() == null) {
       return this;
     }
     KeyVersion[] kept = new KeyVersion[newer];
     History source = this;
     for (int i = 0; i < newer; i++) {
-      kept[i] = source.newest;
-      source = source.older;
+      kept[i] = source.newest();
+      source = source.older();
     }
-    History result = keep ? new History(cell.newest, null) : null;
+    History result = keep ? cell.newest() : null;
     for (int i = newer - 1; i >= 0; i--) {
-      result = new History(kept[i], result);
+      result = of(kept[i], result);
     }
     return result;
   }
 
   /** What all versions occupy, in bytes. */
-  long footprint() {
+  long totalFootprint() {
     long bytes = 0;
-    for (History cell = this; cell != null; cell = cell.older) {
-      bytes += cell.newest.footprint();
+    for (History cell = this; cell != null; cell = cell.older()) {
+      bytes += cell.newest().footprint();
     }
     return bytes;
+  }
+
+  private static final class Cell extends History {
+    private final KeyVersion newest;
+    private final History older;
+
+    Cell(KeyVersion newest, History older) {
+      this.newest = newest;
+      this.older = older;
+    }
+
+    @Override
+    KeyVersion newest() {
+      return newest;
+    }
+
+    @Override
+    History older() {
+      return older;
+    }
   }
 }

@@ -7,7 +7,7 @@ import java.util.function.UnaryOperator;
 
 /** A leaf: keys and their histories. */
 final class LeafNode extends Node {
-  final byte[][] keys;
+  byte[][] keys;
   final History[] histories;
 
   LeafNode(Object owner) {
@@ -18,7 +18,8 @@ final class LeafNode extends Node {
 
   private LeafNode(Object owner, LeafNode from) {
     super(owner);
-    keys = from.keys.clone();
+    keys = from.keys;
+    sharesKeys = true;
     histories = from.histories.clone();
     size = from.size;
     live = from.live;
@@ -58,6 +59,7 @@ final class LeafNode extends Node {
     } else {
       history = change.apply(null);
       i = -i - 1;
+      keys = editableKeys(keys);
       System.arraycopy(keys, i, keys, i + 1, size - i);
       System.arraycopy(histories, i, histories, i + 1, size - i);
       keys[i] = key;
@@ -75,6 +77,7 @@ final class LeafNode extends Node {
     }
     live -= liveAt(i);
     size--;
+    keys = editableKeys(keys);
     System.arraycopy(keys, i + 1, keys, i, size - i);
     System.arraycopy(histories, i + 1, histories, i, size - i);
     keys[size] = null;
@@ -88,6 +91,7 @@ final class LeafNode extends Node {
     upper.size = size - kept;
     System.arraycopy(keys, kept, upper.keys, 0, upper.size);
     System.arraycopy(histories, kept, upper.histories, 0, upper.size);
+    keys = editableKeys(keys);
     Arrays.fill(keys, kept, size, null);
     Arrays.fill(histories, kept, size, null);
     size = kept;

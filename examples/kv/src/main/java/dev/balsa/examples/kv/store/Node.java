@@ -26,12 +26,25 @@ abstract sealed class Node permits LeafNode, BranchNode {
   /** How many keys below are not deleted in their newest version. */
   long live;
 
+  /** Whether its array of keys is still that of the node it was copied from. */
+  boolean sharesKeys;
+
   Node(Object owner) {
     this.owner = owner;
   }
 
   final boolean isFull() {
     return size == CAPACITY;
+  }
+
+  /**
+   * This editable node's array of keys, copied first if it is shared. Overwriting a key changes no
+   * such array, which halves the bytes that it copies.
+   */
+  final byte[][] editableKeys(byte[][] keys) {
+    boolean isShared = sharesKeys;
+    sharesKeys = false;
+    return isShared ? keys.clone() : keys;
   }
 
   /** This node if {@code owner} may change it, otherwise a copy that it may change. */

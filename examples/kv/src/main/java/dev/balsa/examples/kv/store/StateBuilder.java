@@ -39,7 +39,7 @@ public final class StateBuilder {
         (same, older) -> {
           byte[] shared = older == null ? key : older.newest().key();
           return add(
-              new KeyVersion(shared, value, createRevision, modRevision, position, version, lease),
+              KeyVersion.of(shared, value, createRevision, modRevision, position, version, lease),
               older);
         });
   }
@@ -51,7 +51,7 @@ public final class StateBuilder {
   }
 
   private @Nullable History add(KeyVersion version, @Nullable History older) {
-    History history = new History(version, older);
+    History history = History.of(version, older);
     return version.modRevision() > compactRevision ? history : history.compacted(compactRevision);
   }
 
@@ -67,7 +67,7 @@ public final class StateBuilder {
       KeyVersion last = entry.getValue().newest();
       if (last.lease() != 0 && !exists.test(last.lease())) {
         KeyVersion permanent =
-            new KeyVersion(
+            KeyVersion.of(
                 last.key(),
                 last.value(),
                 last.createRevision(),
@@ -75,7 +75,7 @@ public final class StateBuilder {
                 last.position(),
                 last.version(),
                 /* lease= */ 0);
-        entry.setValue(new History(permanent, entry.getValue().older()));
+        entry.setValue(History.of(permanent, entry.getValue().older()));
         detached++;
       }
     }
@@ -84,7 +84,7 @@ public final class StateBuilder {
 
   /** The state at this revision, for {@link State#writeTo}: it has no log to serve watches from. */
   public State build(long revision) {
-    long footprint = keys.values().stream().mapToLong(History::footprint).sum();
+    long footprint = keys.values().stream().mapToLong(History::totalFootprint).sum();
     KeyTree tree = KeyTree.ofSorted(keys.values().iterator());
     return new State(tree, revision, compactRevision, RevisionLog.EMPTY, footprint);
   }

@@ -175,7 +175,7 @@ final class StateCodec {
         if (version.modRevision() >= compactRevision) {
           logged.add(version);
         }
-        history = new History(version, history);
+        history = History.of(version, history);
       }
       return history;
     }
@@ -191,7 +191,7 @@ final class StateCodec {
       long createRevision = in.readLong();
       long version = in.readLong();
       long lease = in.readLong();
-      return new KeyVersion(key, value, createRevision, modRevision, position, version, lease);
+      return KeyVersion.of(key, value, createRevision, modRevision, position, version, lease);
     }
 
     private byte[] readBytes(int length) throws IOException {

@@ -112,13 +112,13 @@ public final class Writer {
   private KeyVersion next(History history, byte[] key, byte[] value, long lease) {
     long next = revision + 1;
     if (history == null) {
-      return new KeyVersion(key, value, next, next, changes, 1, lease);
+      return KeyVersion.of(key, value, next, next, changes, 1, lease);
     }
     KeyVersion old = history.newest();
     if (old.isTombstone()) {
-      return new KeyVersion(old.key(), value, next, next, changes, 1, lease);
+      return KeyVersion.of(old.key(), value, next, next, changes, 1, lease);
     }
-    return new KeyVersion(
+    return KeyVersion.of(
         old.key(), value, old.createRevision(), next, changes, old.version() + 1, lease);
   }
 
@@ -150,7 +150,7 @@ public final class Writer {
     unlogged.add(version);
     footprint += version.footprint();
     changes++;
-    return new History(version, older);
+    return History.of(version, older);
   }
 
   /** Ends the transaction. Returns the revision: a new one exactly if something was written. */
@@ -256,7 +256,7 @@ public final class Writer {
       if (left == history) {
         return;
       }
-      long freed = history.footprint() - (left == null ? 0 : left.footprint());
+      long freed = history.totalFootprint() - (left == null ? 0 : left.totalFootprint());
       footprint -= freed;
       freedBytes += freed;
       if (left == null) {

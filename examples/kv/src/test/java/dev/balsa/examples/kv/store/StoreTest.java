@@ -107,6 +107,29 @@ class StoreTest {
   }
 
   @Test
+  void aStateKeepsItsKeysWhileLaterOnesShareItsArrays() throws IOException {
+    for (int i = 0; i < 1_000; i++) {
+      put("k" + i, "v");
+    }
+    State before = store.state();
+    byte[] bytes = bytes(before);
+    for (int i = 0; i < 1_000; i++) {
+      delete("k" + i);
+      if (i >= 500) {
+        put("k" + i + "+", "v");
+      }
+      if (i == 499) {
+        compact(store.state().revision());
+        clean();
+      }
+    }
+    assertThat(bytes(before)).isEqualTo(bytes);
+    for (int i = 0; i < 1_000; i++) {
+      assertThat(before.get(NaiveStore.bytes("k" + i), before.revision())).as("k" + i).isNotNull();
+    }
+  }
+
+  @Test
   void aStateWithPendingCleaningHasTheSameBytes() throws IOException {
     for (int i = 0; i < 500; i++) {
       put("k" + i % 7, "v" + i);
