@@ -151,7 +151,8 @@ final class ColdStartCommand implements Callable<Integer> {
     comparison.add("load start, ms", target, start.loadStartMillis());
     for (int i = 0; i < periods; i++) {
       Measurement period = start.periods().get(i);
-      String span = OptionRanges.text(i * seconds) + "-" + OptionRanges.text((i + 1) * seconds) + " s";
+      String span =
+          OptionRanges.text(i * seconds) + "-" + OptionRanges.text((i + 1) * seconds) + " s";
       comparison.add("puts/s, " + span, target, period.operationsPerSecond());
       comparison.add("p99 ms, " + span, target, period.p99Micros() / 1e3);
     }

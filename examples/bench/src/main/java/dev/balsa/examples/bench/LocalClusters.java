@@ -47,8 +47,7 @@ final class LocalClusters {
   String name(Program program) {
     Path name = program.file().getFileName();
     boolean ambiguous =
-        program().endsWith(name)
-            && against().filter(other -> other.endsWith(name)).isPresent();
+        program().endsWith(name) && against().filter(other -> other.endsWith(name)).isPresent();
     return ((ambiguous ? program.file() : name) + " " + program.javaOptions()).strip();
   }
 

@@ -63,8 +63,8 @@ final class MemoryCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     OptionRanges.require(spec, "--value-bytes", valueBytes, 0, 1 << 20);
-    long putBytes = Workload.KEY_BYTES + valueBytes;
-    OptionRanges.require(spec, "--megabytes", megabytes, 1, Workload.MAX_KEYS / 1_000_000 * putBytes);
+    int putBytes = Workload.KEY_BYTES + valueBytes;
+    OptionRanges.require(spec, "--megabytes", megabytes, 1, Workload.MAX_KEYS / 1e6 * putBytes);
     OptionRanges.require(spec, "--rounds", rounds, 1, 1000);
     OptionRanges.require(spec, "--seconds", seconds, 0.1, 3600);
     OptionRanges.require(spec, "--clients", clients, 1, 10_000);

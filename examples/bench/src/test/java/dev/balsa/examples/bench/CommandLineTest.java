@@ -22,7 +22,8 @@ class CommandLineTest {
   void nothingToMeasure() {
     assertThat(run()).isEqualTo(2);
     assertThat(err.toString())
-        .contains("core, wal, library, groups, state, cluster, cold-start, memory, failover or restart")
+        .contains(
+            "core, wal, library, groups, state, cluster, cold-start, memory, failover or restart")
         .contains("--help");
     assertThat(out.toString()).isEmpty();
   }

@@ -54,7 +54,8 @@ public record LargeStore(Phase fill, Phase puts, Phase restart, Measurement load
   public static LargeStore measure(
       Program program, Path directory, Workload workload, int clients, Duration duration)
       throws InterruptedException {
-    long heapMebibytes = 2048 + 2L * workload.keys() * (workload.putBytes() + KEY_OVERHEAD_BYTES) / (1 << 20);
+    long heapMebibytes =
+        2048 + 2L * workload.keys() * (workload.putBytes() + KEY_OVERHEAD_BYTES) / (1 << 20);
     String options = "-Xlog:gc -Xmx" + heapMebibytes + "m " + program.javaOptions();
     List<String> flags =
         List.of("--quota-backend-bytes=-1", "--election-timeout=" + ELECTION_TIMEOUT_MILLIS);
@@ -71,7 +72,8 @@ public record LargeStore(Phase fill, Phase puts, Phase restart, Measurement load
       try (LoadGenerator generator = new LoadGenerator(cluster.target(), workload)) {
         load = generator.run(new Load(Operation.PUT, clients, 0), Duration.ZERO, duration);
       }
-      dataBytes += Math.round(load.operationsPerSecond() * duration.toMillis() / 1e3) * workload.putBytes();
+      dataBytes +=
+          Math.round(load.operationsPerSecond() * duration.toMillis() / 1e3) * workload.putBytes();
       Phase puts = phase(member, logStart, dataBytes);
 
       member.kill();

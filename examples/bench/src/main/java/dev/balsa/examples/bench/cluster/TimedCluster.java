@@ -27,8 +27,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A local cluster, of three by default, that measures when its members answer again. Requests are sent at a
- * fixed rate without waiting for replies, so one that hangs does not distort the measurement.
+ * A local cluster, of three by default, that measures when its members answer again. Requests are
+ * sent at a fixed rate without waiting for replies, so one that hangs does not distort the
+ * measurement.
  */
 @NullMarked
 public final class TimedCluster extends LocalCluster {

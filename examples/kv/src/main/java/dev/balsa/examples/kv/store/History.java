@@ -5,8 +5,8 @@ package dev.balsa.examples.kv.store;
  * The versions of one key, the newest first, as an immutable list.
  *
  * <p>The links are cells of their own and not a field of {@link KeyVersion}: the revision log holds
- * versions too, and would keep every older one alive through them. The oldest version needs no
- * link and ends the list itself, so a key with one version has no cell.
+ * versions too, and would keep every older one alive through them. The oldest version needs no link
+ * and ends the list itself, so a key with one version has no cell.
  */
 abstract class History {
   /** This version before {@code older}, which is null if there is none. */
