@@ -9,7 +9,6 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -120,7 +119,7 @@ final class LibraryCommand implements Callable<Integer> {
           List.copyOf(peers),
           classPath,
           scratch.path(),
-          Collections.max(outstanding),
+          outstanding,
           Duration.ofSeconds(jitWarmUpSeconds));
       libraries.measure(outstanding, rounds).print(out, json);
       return libraries.errors() == 0 ? 0 : 1;

@@ -33,21 +33,26 @@ final class PeerComparison implements AutoCloseable {
   }
 
   /** Starts and warms up Balsa's cluster, and then each peer's. */
-  void start(List<Peer> peers, String classPath, Path directory, int outstanding, Duration warmUp)
+  void start(
+      List<Peer> peers, String classPath, Path directory, List<Integer> loads, Duration warmUp)
       throws IOException, InterruptedException {
     Path own = Files.createDirectory(directory.resolve("balsa"));
-    add("balsa", new LibraryCluster(own), outstanding, warmUp);
+    add("balsa", new LibraryCluster(own), loads, warmUp);
     for (Peer peer : peers) {
       Path other = Files.createDirectory(directory.resolve(peer.toString()));
-      add(peer.toString(), new LibraryCluster(other, peer, classPath), outstanding, warmUp);
+      add(peer.toString(), new LibraryCluster(other, peer, classPath), loads, warmUp);
     }
   }
 
-  private void add(String name, LibraryCluster cluster, int outstanding, Duration warmUp)
+  private void add(String name, LibraryCluster cluster, List<Integer> loads, Duration warmUp)
       throws IOException, InterruptedException {
     names.add(name);
     clusters.add(cluster);
-    report("warm-up", name, outstanding, cluster.run(outstanding, payloadBytes, warmUp));
+    // Each load takes other branches, and would be recompiled in its first measured run.
+    Duration share = warmUp.dividedBy(loads.size());
+    for (int outstanding : loads) {
+      report("warm-up", name, outstanding, cluster.run(outstanding, payloadBytes, share));
+    }
   }
 
   Comparison measure(List<Integer> loads, Rounds rounds) throws IOException, InterruptedException {
