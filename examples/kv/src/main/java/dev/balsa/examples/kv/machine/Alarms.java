@@ -41,7 +41,7 @@ public record Alarms(List<AlarmMember> all) {
   }
 
   private boolean has(AlarmType type) {
-    return all.stream().anyMatch(alarm -> alarm.getAlarm() == type);
+    return !all.isEmpty() && all.stream().anyMatch(alarm -> alarm.getAlarm() == type);
   }
 
   /** Makes sure that a write is allowed. */

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.machine.Result;
 import dev.balsa.examples.kv.server.connection.ClientConnections;
+import dev.balsa.examples.kv.server.connection.DirectMethods;
 import dev.balsa.examples.kv.server.connection.ProtocolSwitch;
 import dev.balsa.examples.kv.server.grpc.AuthService;
 import dev.balsa.examples.kv.server.grpc.Door;
@@ -65,9 +66,10 @@ final class ClientServices {
 
     LeaseTerms terms = new LeaseTerms(config.election(), new SecureRandom()::nextLong);
     TokenIssue tokens = new TokenIssue(context);
+    KvService keys = new KvService(context);
     List<BindableService> services =
         List.of(
-            new KvService(context),
+            keys,
             new WatchService(context, parts.watches.hub(), leaderWatch),
             new LeaseService(context, terms, parts.leaseClock, parts.renewals, leaderWatch),
             new LockService(context, parts.watches.hub(), terms),
@@ -99,8 +101,8 @@ final class ClientServices {
         new ProtocolSwitch(
             tls.port(),
             connections.clientPort,
-            HttpRoutes.ofClientPort(context, metrics, config.options().http(), gateway)
-                ::newHandler);
+            HttpRoutes.ofClientPort(context, metrics, config.options().http(), gateway)::newHandler,
+            new DirectMethods(ClientPort.guard(keys, door), metrics.calls()));
     return ClientPort.open(
         loops.clients(),
         config,

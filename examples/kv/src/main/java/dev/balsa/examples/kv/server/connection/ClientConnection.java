@@ -31,6 +31,9 @@ public final class ClientConnection extends ChannelDuplexHandler {
 
     /** Memory may have become free. */
     default void wake() {}
+
+    /** Everything that the socket had was read and decoded. */
+    default void onReadComplete() {}
   }
 
   final ClientConnections connections;
@@ -104,6 +107,14 @@ public final class ClientConnection extends ChannelDuplexHandler {
   public void channelRead(ChannelHandlerContext context, Object message) {
     count(message);
     context.fireChannelRead(message);
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (protocol != null) {
+      protocol.onReadComplete();
+    }
+    context.fireChannelReadComplete();
   }
 
   @Override

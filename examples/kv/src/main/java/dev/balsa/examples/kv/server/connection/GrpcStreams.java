@@ -1,25 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.connection;
 
+import io.grpc.Attributes;
+import io.grpc.Metadata;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.List;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC calls of one connection, seen from HTTP/2. gRPC buffers a whole message before an
  * interceptor learns of it, so requests are measured here, frame by frame, before gRPC gets them.
+ *
+ * <p>The headers of a call that may become a {@link DirectCall} are held back. If its whole request
+ * does not follow in one frame of the same read, gRPC gets them after all.
  *
  * <p><b>Threads.</b> The connection's event loop. The server's direct executor starts each call
  * within {@link #onHeadersRead}, which is how a call is matched with its stream.
@@ -31,21 +40,46 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   /** How many refused streams the client may leave open before they are reset. */
   private static final int MAX_REFUSED_STREAMS = 1_024;
 
+  /** Held headers are charged to no account, so there are few, and none outlasts its read. */
+  private static final int MAX_HELD_HEADERS = 128;
+
+  private record Held(
+      ChannelHandlerContext context, DirectMethods.Method method, Http2Headers headers) {}
+
   private final ClientConnection connection;
   private final Http2ConnectionHandler http2;
   private final IntObjectMap<MeteredCall<?, ?>> calls = new IntObjectHashMap<>();
+  private final IntObjectMap<Held> held = new IntObjectHashMap<>();
+  private final IntObjectMap<DirectCall> directCalls = new IntObjectHashMap<>();
+  private final DirectMethods directMethods;
+  private final Attributes attributes;
+  private @Nullable DirectResponses responses;
   private int openingStream;
   private int refusedStreams;
 
-  private GrpcStreams(ClientConnection connection, Http2ConnectionHandler http2) {
+  private GrpcStreams(
+      ClientConnection connection,
+      Http2ConnectionHandler http2,
+      DirectMethods directMethods,
+      Attributes attributes) {
     super(http2.decoder().frameListener());
+    this.directMethods = directMethods;
+    this.attributes = attributes.toBuilder().set(CallTransport.KEY, this).build();
     this.connection = connection;
     this.http2 = http2;
   }
 
-  /** Puts itself between the HTTP/2 decoder and gRPC. */
-  static GrpcStreams install(ClientConnection connection, Http2ConnectionHandler http2) {
-    GrpcStreams streams = new GrpcStreams(connection, http2);
+  /**
+   * Puts itself between the HTTP/2 decoder and gRPC.
+   *
+   * @return the attributes of the connection's calls: those given, and their transport
+   */
+  static Attributes install(
+      ClientConnection connection,
+      Http2ConnectionHandler http2,
+      DirectMethods directMethods,
+      Attributes attributes) {
+    GrpcStreams streams = new GrpcStreams(connection, http2, directMethods, attributes);
     http2.decoder().frameListener(streams);
     http2
         .connection()
@@ -57,7 +91,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
               }
             });
     connection.speak(streams);
-    return streams;
+    return streams.attributes;
   }
 
   @Override
@@ -77,6 +111,12 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       call.onStreamClosed();
       connection.setBusy(!calls.isEmpty());
     }
+    DirectCall direct = directCalls.remove(streamId);
+    if (direct != null) {
+      direct.onStreamClosed();
+    } else {
+      held.remove(streamId);
+    }
   }
 
   @Override
@@ -90,13 +130,50 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (calls.containsKey(streamId)) {
+    if (calls.containsKey(streamId) || held.containsKey(streamId)) {
       // gRPC clients send no trailers, and gRPC would start a second call on the same stream.
       throw Http2Exception.streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected trailers");
     }
+    // A second HEADERS frame always ends the stream, so these headers open it.
+    DirectMethods.Method method = endOfStream ? null : directMethods.find(headers);
+    if (method != null && held.size() < MAX_HELD_HEADERS) {
+      held.put(streamId, new Held(context, method, headers));
+    } else {
+      startInGrpc(context, streamId, headers, endOfStream);
+    }
+  }
+
+  @Override
+  public void onReadComplete() {
+    if (held.isEmpty()) {
+      return;
+    }
+    for (int streamId : new TreeSet<>(held.keySet())) {
+      Held call = held.remove(streamId);
+      if (call != null) {
+        try {
+          startInGrpc(call.context, streamId, call.headers, false);
+        } catch (Http2Exception e) {
+          http2.onError(call.context, false, e);
+        }
+      }
+    }
+  }
+
+  private void startInGrpc(
+      ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream)
+      throws Http2Exception {
     openingStream = streamId;
+    // gRPC ignores priorities and padding.
     super.onHeadersRead(
-        context, streamId, headers, dependency, weight, exclusive, padding, endOfStream);
+        context,
+        streamId,
+        headers,
+        0,
+        Http2CodecUtil.DEFAULT_PRIORITY_WEIGHT,
+        false,
+        0,
+        endOfStream);
     if (!calls.containsKey(streamId) && ++refusedStreams == MAX_REFUSED_STREAMS) {
       refusedStreams = 0;
       resetAnswered(context);
@@ -122,6 +199,14 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   public int onDataRead(
       ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean endOfStream)
       throws Http2Exception {
+    Held waiting = held.remove(streamId);
+    if (waiting != null && endOfStream && isOneMessage(data)) {
+      startDirect(streamId, waiting, data);
+      return data.readableBytes() + padding;
+    }
+    if (waiting != null) {
+      startInGrpc(context, streamId, waiting.headers, false);
+    }
     MeteredCall<?, ?> call = calls.get(streamId);
     if (call == null || !call.admitFrame(data)) {
       // Discarded, and returned to the flow-control window at once.
@@ -134,6 +219,54 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     } finally {
       copy.release();
     }
+  }
+
+  /** Whether the frame is exactly one uncompressed message. */
+  private static boolean isOneMessage(ByteBuf data) {
+    int length = data.readableBytes() - DirectResponses.PREFIX_BYTES;
+    return length >= 0
+        && data.getByte(data.readerIndex()) == 0
+        && data.getInt(data.readerIndex() + 1) == length;
+  }
+
+  private void startDirect(int streamId, Held waiting, ByteBuf data) {
+    Metadata headers = DirectMethods.metadataOf(waiting.headers);
+    DirectCall direct =
+        new DirectCall(responses(waiting.context), streamId, waiting.method, headers);
+    directCalls.put(streamId, direct);
+    openingStream = streamId;
+    direct.start();
+    MeteredCall<?, ?> call = calls.get(streamId);
+    if (call != null && call.admitFrame(data)) {
+      byte[] message = new byte[data.readableBytes() - DirectResponses.PREFIX_BYTES];
+      data.getBytes(data.readerIndex() + DirectResponses.PREFIX_BYTES, message);
+      direct.receive(message);
+    }
+  }
+
+  /** New settings may resize the HPACK table, which the next header block must announce. */
+  @Override
+  public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings)
+      throws Http2Exception {
+    responses(context).useEncoderOnce();
+    super.onSettingsRead(context, settings);
+  }
+
+  /**
+   * gRPC disconnects a client that pings often, unless the encoder has sent it something between
+   * the pings. Go's client pings whenever it receives data.
+   */
+  @Override
+  public void onPingRead(ChannelHandlerContext context, long data) throws Http2Exception {
+    responses(context).useEncoderOnce();
+    super.onPingRead(context, data);
+  }
+
+  private DirectResponses responses(ChannelHandlerContext context) {
+    if (responses == null) {
+      responses = new DirectResponses(connection, http2, context, attributes);
+    }
+    return responses;
   }
 
   @Override

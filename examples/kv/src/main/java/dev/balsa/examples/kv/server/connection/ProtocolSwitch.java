@@ -44,6 +44,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
   private final Set<Protocol> served;
   private final ClientConnections.Port port;
   private final Function<ClientConnection, ChannelHandler> http;
+  private final DirectMethods direct;
   private final LogThrottle garbage = new LogThrottle();
 
   /** What a port may serve. */
@@ -57,19 +58,23 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
    *
    * @param tls for what comes before either; null without TLS
    * @param http makes the handler of HTTP/1.1 requests for one connection
+   * @param direct the methods whose calls may bypass gRPC's server
    */
   public ProtocolSwitch(
       SslContext tls,
       ClientConnections.Port port,
-      Function<ClientConnection, ChannelHandler> http) {
-    this(tls == null ? null : tls::newHandler, Set.of(Protocol.values()), port, http);
+      Function<ClientConnection, ChannelHandler> http,
+      DirectMethods direct) {
+    this(tls == null ? null : tls::newHandler, Set.of(Protocol.values()), port, http, direct);
   }
 
   private ProtocolSwitch(
       Function<ByteBufAllocator, ChannelHandler> tls,
       Set<Protocol> served,
       ClientConnections.Port port,
-      Function<ClientConnection, ChannelHandler> http) {
+      Function<ClientConnection, ChannelHandler> http,
+      DirectMethods direct) {
+    this.direct = direct;
     this.served = served;
     this.port = port;
     this.tls = tls;
@@ -83,7 +88,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
    */
   public ProtocolSwitch forSocket(
       Function<ByteBufAllocator, ChannelHandler> tls, Set<Protocol> served) {
-    return new ProtocolSwitch(tls, served, port, http);
+    return new ProtocolSwitch(tls, served, port, http, direct);
   }
 
   @Override
@@ -196,13 +201,13 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
     private Object withAttributes(ChannelHandlerContext context) {
       ProtocolNegotiationEvent event = (ProtocolNegotiationEvent) negotiation;
       Attributes.Builder attributes =
-          InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-              .set(CallTransport.KEY, GrpcStreams.install(connection, grpc));
+          InternalProtocolNegotiationEvent.getAttributes(event).toBuilder();
       SslHandler secured = context.pipeline().get(SslHandler.class);
       if (secured != null) {
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
       }
-      return InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
+      return InternalProtocolNegotiationEvent.withAttributes(
+          event, GrpcStreams.install(connection, grpc, direct, attributes.build()));
     }
 
     private boolean isHttpMethod(int signature) {
