@@ -41,7 +41,7 @@ public final class DirectMethods {
     AsciiString.of("balsa-passed-on")
   };
 
-  private final Map<CharSequence, Method> byPath = new HashMap<>();
+  private final Map<AsciiString, Method> byPath = new HashMap<>();
 
   /**
    * Takes the methods of a service.
@@ -61,7 +61,8 @@ public final class DirectMethods {
 
   /** The method that these request headers call; null if gRPC's server must look at them. */
   @Nullable Method find(Http2Headers headers) {
-    Method method = byPath.get(headers.path());
+    CharSequence path = headers.path();
+    Method method = path == null ? null : byPath.get(AsciiString.of(path));
     if (method == null || !POST.contentEquals(headers.method())) {
       return null;
     }
