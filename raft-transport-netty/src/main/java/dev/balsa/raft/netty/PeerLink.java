@@ -138,7 +138,8 @@ final class PeerLink {
     if (queue.isEmpty()) {
       return;
     }
-    if (loop.inEventLoop()) {
+    // Without a connection it must run after a dial that is still queued, or it drops the messages.
+    if (loop.inEventLoop() && channel != null) {
       // As a task it would wait until the caller has woken its log and applied a batch.
       drain();
     } else if (drainScheduled.compareAndSet(false, true)) {

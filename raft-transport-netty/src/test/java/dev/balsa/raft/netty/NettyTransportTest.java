@@ -932,6 +932,29 @@ class NettyTransportTest {
   }
 
   @Test
+  void messageFlushedOnTheEventLoopWaitsForTheDialOfANewPeer() throws Exception {
+    EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    NettyTransport transport = start(ONE, o -> o.eventLoops(loops));
+    open.add(() -> loops.shutdownGracefully(0, 5, TimeUnit.SECONDS).sync());
+
+    ServerSocket server =
+        loops
+            .submit(
+                () -> {
+                  ServerSocket listening = playPeer(transport);
+                  transport.send(1, heartbeat(ONE, TWO, 1));
+                  transport.flush();
+                  return listening;
+                })
+            .get();
+
+    assertThat(peer(transport).dropped()).isZero();
+    RawPeer peer = accept(server).reply(accepted());
+    assertThat(new ProtobufMessageCodec().decode(ByteBuffer.wrap(peer.readFrame())).message())
+        .isEqualTo(heartbeat(ONE, TWO, 1));
+  }
+
+  @Test
   void eventLoopsOfOthersGoOnWhenTheTransportIsClosed() throws Exception {
     EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     try {
