@@ -242,33 +242,43 @@ balsa_find_archive() {
     # The JVM runs the archive's contents as code.
     if [ -O "$file" ] && balsa_is_private "$file"; then BALSA_ARCHIVE=$file; fi
   elif [ "$1" = make ] && balsa_is_private "$file"; then
-    # A new shell, so that no process but the member shows the member's arguments.
+    # A new shell, so that no process but the member shows the member's arguments. It holds none of the caller's pipes or locks.
     # shellcheck disable=SC2016 # expanded by that shell
     (cd / && nice -n 10 "$BASH" -c '. "$1" && balsa_cache_archive "$2" "$3"' archiver \
-      "$BALSA_BIN/lib.sh" "$file" $$ &) </dev/null >/dev/null 2>&1
+      "$BALSA_BIN/lib.sh" "$file" $$ &) </dev/null >/dev/null 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&-
   fi
 }
 
-# balsa_cache_archive ARCHIVE PID: makes the archive, once the member with this pid has had time to start.
+# balsa_cache_archive ARCHIVE PID: makes the archive, once the member with this pid has had time to start. Gives up
+# when that member ends.
 balsa_cache_archive() {
-  local archive=$1 second heap
-  for ((second = 1; second <= 15; second++)); do
-    sleep 1
-    kill -0 "$2" || break
+  local archive=$1 tick heap build
+  for ((tick = 0; tick < 50; tick++)); do
+    sleep 0.2
+    kill -0 "$2" || return 0
   done
-  # Not for --help, a subcommand or a start that fails.
-  [ "$second" -gt 3 ] || return 0
+  umask 077
+  mkdir -p -- "${archive%/*}" && [ -w "${archive%/*}" ] && balsa_is_private "$archive" || return 0
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
   # With under 3 GiB in the machine or container, a second JVM could get the member killed. The default heap is a quarter.
   heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
   [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
-  umask 077
-  mkdir -p -- "${archive%/*}" && balsa_is_private "$archive" || return 0
   # Removes the archives of former versions, and the lock of an attempt that failed.
   find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa' -mtime +90 -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
   mkdir -- "$archive.lock" || return 0
-  balsa_archive_classes "$(balsa_class_path examples/kv)" "$archive" strict
-  [ ! -e "$archive" ] || rmdir -- "$archive.lock"
+  # In a process group of its own, so that one signal also reaches its JVM.
+  set -m
+  balsa_archive_classes "$(balsa_class_path examples/kv)" "$archive" strict &
+  build=$!
+  set +m
+  # Ctrl-C and a closed terminal end the member. This shell stays to end the build.
+  trap '' INT HUP TERM
+  while kill -0 "$build" && kill -0 "$2"; do sleep 0.2; done
+  # Only a failed attempt keeps the lock, which delays the next.
+  if kill -TERM -- "-$build" || [ -e "$archive" ]; then
+    wait "$build"
+    rmdir -- "$archive.lock"
+  fi
 }
 
 # balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
