@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server.connection;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import dev.balsa.examples.kv.server.memory.ResponseSize;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,8 +14,6 @@ import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +23,10 @@ import org.slf4j.LoggerFactory;
  * A unary call that bypasses gRPC's server, because its request has arrived whole in one frame.
  * That server would take most of the CPU time of a put, and be most of the code that a new JVM must
  * compile. Admission control, interceptors and services see the same {@link ServerCall} either way.
+ *
+ * <p>The deadline is left to the client, which resets the stream when it expires; a request that is
+ * still held back is then dropped. A write may be applied after its deadline on either path,
+ * because a proposal cannot be cancelled.
  *
  * <p><b>Threads.</b> The methods of {@link ServerCall}: any, one at a time. All else: the
  * connection's event loop.
@@ -35,12 +38,15 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   /** A response up to this size waits on the heap, and is then copied to a shared buffer. */
   private static final int SMALL_RESPONSE_BYTES = 1_024;
 
+  private static final Status INTERNAL_ERROR =
+      Status.UNKNOWN.withDescription("internal error; see the member's log");
+
   final int streamId;
   private final DirectResponses owner;
   private final DirectMethods.Method method;
   private final Metadata headers;
   private final ServerStreamTracer tracer;
-  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private volatile boolean isClosed;
   private volatile boolean isCancelled;
   private volatile boolean isWanted;
   private volatile boolean isStarted;
@@ -70,8 +76,8 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   void start() {
     try {
       service = method.definition.getServerCallHandler().startCall(this, headers);
-    } catch (RuntimeException e) {
-      fail(e);
+    } catch (RuntimeException | Error e) {
+      fail(INTERNAL_ERROR, e);
     }
     isStarted = true;
   }
@@ -96,20 +102,20 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   private void deliver() {
     byte[] message = request;
     request = null;
-    if (message == null || service == null || isClosed.get()) {
+    if (message == null || service == null || isClosed) {
       return;
     }
     try {
       service.onMessage(new ByteArrayInputStream(message));
       service.onHalfClose();
-    } catch (RuntimeException e) {
-      fail(e);
+    } catch (RuntimeException | Error e) {
+      fail(INTERNAL_ERROR, e);
     }
   }
 
-  private void fail(RuntimeException e) {
+  private void fail(Status outcome, Throwable e) {
     log.error("call {} failed", getMethodDescriptor().getFullMethodName(), e);
-    close(Status.UNKNOWN.withDescription("internal error; see the member's log"), new Metadata());
+    close(outcome, new Metadata());
   }
 
   @Override
@@ -119,39 +125,59 @@ final class DirectCall extends ServerCall<InputStream, Object> {
 
   @Override
   public void sendMessage(Object response) {
-    if (isClosed.get()) {
+    if (isClosed) {
       return;
     }
     MessageLite message = (MessageLite) response;
-    int size = message.getSerializedSize();
-    tracer.outboundWireSize(size);
-    if (size <= SMALL_RESPONSE_BYTES) {
-      smallResponse = message.toByteArray();
-      return;
+    try {
+      int size = message.getSerializedSize();
+      if (size <= SMALL_RESPONSE_BYTES) {
+        smallResponse = message.toByteArray();
+      } else {
+        encodeLarge(message, size);
+      }
+      tracer.outboundWireSize(size);
+    } catch (OutOfMemoryError e) {
+      // The service would not close the call, and its client would wait forever.
+      fail(ResponseSize.DROPPED, e);
+    } catch (IOException | RuntimeException e) {
+      fail(INTERNAL_ERROR, e);
     }
+  }
+
+  private void encodeLarge(MessageLite message, int size) throws IOException {
     int total = DirectResponses.PREFIX_BYTES + size;
     ByteBuf encoded = owner.connection.channel().alloc().directBuffer(total, total);
-    largeResponse = encoded.writeByte(0).writeInt(size);
     try {
+      encoded.writeByte(0).writeInt(size);
       CodedOutputStream out =
           CodedOutputStream.newInstance(encoded.nioBuffer(DirectResponses.PREFIX_BYTES, size));
       message.writeTo(out);
       out.flush();
-    } catch (IOException e) {
-      throw new UncheckedIOException("the size was computed by the same code", e);
+      synchronized (this) {
+        // The event loop may have failed the call meanwhile, and would never release the buffer.
+        if (!isClosed) {
+          largeResponse = encoded.writerIndex(total).retain();
+        }
+      }
+    } finally {
+      encoded.release();
     }
-    encoded.writerIndex(total);
   }
 
   @Override
   public void close(Status outcome, Metadata none) {
-    if (isClosed.compareAndSet(false, true)) {
-      status = outcome;
-      owner.answer(this);
+    synchronized (this) {
+      if (isClosed) {
+        return;
+      }
+      isClosed = true;
     }
+    status = outcome;
+    owner.answer(this);
   }
 
-  /** Its outcome was handed to the socket or to HTTP/2's flow control. */
+  /** Its outcome has passed HTTP/2's flow control. */
   void onAnswered() {
     isAnswered = true;
   }

@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -107,8 +108,15 @@ final class DirectResponses {
       }
       writeBuffer();
       http2.flush(context);
-    } catch (Http2Exception e) {
-      http2.onError(context, true, e);
+    } catch (Http2Exception | RuntimeException | OutOfMemoryError e) {
+      // Responses were lost, and their clients would wait forever.
+      connection.connections.warn(
+          "closing the connection from " + context.channel().remoteAddress() + ": " + e);
+      connection.disconnect();
+      // The rest of the queue may hold buffers.
+      if (!answered.isEmpty()) {
+        connection.execute(sendTask);
+      }
     }
   }
 
@@ -121,9 +129,9 @@ final class DirectResponses {
     if (!isOpen) {
       return;
     }
-    call.onAnswered();
     byte[] message = call.smallResponse;
     if (message != null && call.status.isOk() && !needsEncoder && takeWindow(stream, message)) {
+      call.onAnswered();
       messages.add(message);
       streams.add(stream);
       bufferBytes += FRAMING_BYTES + message.length;
@@ -220,7 +228,15 @@ final class DirectResponses {
       headers = new DefaultHttp2Headers(false);
     }
     addStatus(headers, call.status);
-    encoder.writeHeaders(context, call.streamId, headers, 0, true, context.newPromise());
+    // A response that is reset while it waits for a window counts as cancelled.
+    ChannelPromise written = context.newPromise();
+    written.addListener(
+        done -> {
+          if (done.isSuccess()) {
+            call.onAnswered();
+          }
+        });
+    encoder.writeHeaders(context, call.streamId, headers, 0, true, written);
   }
 
   /** With gRPC's own encoding, which escapes whatever a message quotes of the request. */

@@ -150,7 +150,8 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     }
     for (int streamId : new TreeSet<>(held.keySet())) {
       Held call = held.remove(streamId);
-      if (call != null) {
+      // gRPC would never learn of a reset that is still being written, nor end the call.
+      if (call != null && !http2.connection().stream(streamId).isResetSent()) {
         try {
           startInGrpc(call.context, streamId, call.headers, false);
         } catch (Http2Exception e) {
