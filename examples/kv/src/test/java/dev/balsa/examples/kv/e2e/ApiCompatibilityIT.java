@@ -23,25 +23,39 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** The packages that the release exports are still there, binary and source compatible. */
+/** The packages that each release exports are still there, binary and source compatible. */
 @Tag("e2e")
 class ApiCompatibilityIT {
+  static Stream<Arguments> artifacts() {
+    return Build.releases()
+        .flatMap(
+            release ->
+                Stream.of(
+                        "raft-core",
+                        "raft-storage-wal",
+                        "raft-transport-netty",
+                        "simulator",
+                        "checker")
+                    .map(artifact -> Arguments.of(release, artifact)));
+  }
+
   @ParameterizedTest
-  @ValueSource(
-      strings = {"raft-core", "raft-storage-wal", "raft-transport-netty", "simulator", "checker"})
-  void exportedPackagesAreCompatible(String artifact) throws IOException {
-    Path released = jar(Build.RELEASED, artifact);
+  @MethodSource("artifacts")
+  void exportedPackagesAreCompatible(Build release, String artifact) throws IOException {
+    Path released = jar(release, artifact);
     Path current = jar(Build.CURRENT, artifact);
     Set<String> exported = exports(released);
     assertThat(module(current).name()).isEqualTo(module(released).name());
     assertThat(exports(current)).as("packages that %s exports", artifact).containsAll(exported);
 
     List<JApiClass> types =
-        compare(released, current).stream()
+        compare(release, released, current).stream()
             .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
             .filter(type -> exported.contains(packageOf(type)) && !wasHidden(type))
             .toList();
@@ -49,16 +63,17 @@ class ApiCompatibilityIT {
         .as("packages compared")
         .hasSameElementsAs(exported);
     assertThat(types.stream().flatMap(type -> breaks(type).stream()))
-        .as("incompatible changes in %s; see docs/compatibility.md", artifact)
+        .as("incompatible changes in %s since %s; see docs/compatibility.md", artifact, release)
         .isEmpty();
   }
 
-  private static List<JApiClass> compare(Path released, Path current) throws IOException {
+  private static List<JApiClass> compare(Build release, Path released, Path current)
+      throws IOException {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.setNoAnnotations(true);
     options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-    options.setOldClassPath(Build.RELEASED.libraries().stream().map(Path::toString).toList());
+    options.setOldClassPath(release.libraries().stream().map(Path::toString).toList());
     options.setNewClassPath(Build.CURRENT.libraries().stream().map(Path::toString).toList());
     return new JarArchiveComparator(options)
         .compare(

@@ -3,6 +3,8 @@ package dev.balsa.examples.kv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.RaftHost;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,13 +13,42 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The two packaged source trees that the compatibility tests compare. Those tests are named {@code
+ * The packaged source trees that the compatibility tests compare. Those tests are named {@code
  * *IT}, so {@code mvn verify} leaves them out and needs no git history. {@code .ci/compatibility}
- * builds the release and runs them.
+ * builds the releases and runs them.
  */
 enum Build {
-  RELEASED,
-  CURRENT;
+  RELEASE_8B1A292("8b1a292", 0),
+  RELEASE_C2F0D16D("c2f0d16", 1),
+  CURRENT("", RaftHost.supportedFeatureLevel());
+
+  /** For {@code @MethodSource}. */
+  static final String RELEASES = "dev.balsa.examples.kv.e2e.Build#releases";
+
+  /** For {@code @MethodSource}: the releases with sessions, durable machines and deletion. */
+  static final String RELEASES_SINCE_LEVEL_1 =
+      "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel1";
+
+  private final String directory;
+  private final int featureLevel;
+
+  Build(String directory, int featureLevel) {
+    this.directory = directory;
+    this.featureLevel = featureLevel;
+  }
+
+  static Stream<Build> releases() {
+    return Stream.of(values()).filter(build -> build != CURRENT);
+  }
+
+  static Stream<Build> releasesSinceLevel1() {
+    return releases().filter(release -> release.featureLevel >= 1);
+  }
+
+  /** The highest level that this build supports, which a cluster that it founds reaches. */
+  int featureLevel() {
+    return featureLevel;
+  }
 
   Path root() {
     if (this == CURRENT) {
@@ -25,7 +56,7 @@ enum Build {
     }
     String released = System.getProperty("balsa.released");
     assertThat(released).as("-Dbalsa.released; run this test with .ci/compatibility").isNotNull();
-    return Path.of(released);
+    return Path.of(released, directory);
   }
 
   /** The command that starts a key-value member. */
@@ -38,12 +69,37 @@ enum Build {
     return Shell.run(Stream.concat(member().stream(), Stream.of(arguments)).toArray(String[]::new));
   }
 
+  /** The command that runs a class of these tests on this build's libraries. */
+  String[] program(Class<?> main, String... arguments) {
+    String tests = Project.root().resolve("examples/kv/target/test-classes").toString();
+    return java(tests + File.pathSeparator + jars("examples/kv"), main.getName(), arguments);
+  }
+
+  /** The command that starts a member of this build's ledger. */
+  String[] ledger(String... arguments) {
+    return java(jars("examples/ledger"), "dev.balsa.examples.ledger.LedgerMember", arguments);
+  }
+
+  private String jars(String module) {
+    Path target = root().resolve(module).resolve("target");
+    return target + "/main/*" + File.pathSeparator + target + "/lib/*";
+  }
+
+  private static String[] java(String classPath, String main, String... arguments) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"));
+    command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", classPath, main));
+    command.addAll(List.of(arguments));
+    return command.toArray(String[]::new);
+  }
+
   /** The jars of the libraries, the simulator and the checker, and of their dependencies. */
   List<Path> libraries() throws IOException {
     List<Path> jars = new ArrayList<>();
-    for (String directory : List.of("main", "lib")) {
+    for (String name : List.of("main", "lib")) {
       try (Stream<Path> files =
-          Files.list(root().resolve("maelstrom/simulator/target").resolve(directory))) {
+          Files.list(root().resolve("maelstrom/simulator/target").resolve(name))) {
         files.filter(file -> file.toString().endsWith(".jar")).sorted().forEach(jars::add);
       }
     }

@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each build opens the other's key-value data directory and backup, with equal contents. */
 @Tag("e2e")
@@ -18,9 +19,10 @@ import org.junit.jupiter.api.Timeout;
 class KvDataCompatibilityIT {
   private static final List<String> FLAGS = List.of("--snapshot-count=100");
 
-  @Test
-  void eachBuildOpensWhatTheOtherStored() throws IOException {
-    try (Cluster cluster = Cluster.start("stored-data", 1, Build.RELEASED.member(), FLAGS)) {
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES)
+  void eachBuildOpensWhatTheOtherStored(Build release) throws IOException {
+    try (Cluster cluster = Cluster.start("stored-data", 1, release.member(), FLAGS)) {
       RootSession.enableAuthentication(cluster.client(1));
       RootSession.open(cluster.client(1)).addLearner(cluster.another().peerUrl());
 
@@ -30,7 +32,7 @@ class KvDataCompatibilityIT {
       assertThat(upgraded).filteredOn(line -> line.startsWith("user")).hasSize(3);
 
       fill(cluster, "current");
-      List<String> rolledBack = reopenWith(Build.RELEASED, cluster);
+      List<String> rolledBack = reopenWith(release, cluster);
       assertThat(rolledBack).filteredOn(line -> line.startsWith("lease")).hasSize(4);
       assertThat(rolledBack).filteredOn(line -> line.startsWith("revision")).hasSize(29);
     }

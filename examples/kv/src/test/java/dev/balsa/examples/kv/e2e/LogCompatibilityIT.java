@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
-import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -14,11 +13,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.StringJoiner;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -26,10 +25,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("e2e")
 class LogCompatibilityIT {
-  @Test
-  void eachBuildReadsWhatTheOtherWrote(@TempDir Path directory) throws IOException {
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES)
+  void eachBuildReadsWhatTheOtherWrote(Build release, @TempDir Path directory) throws IOException {
     String log = directory.resolve("log").toString();
-    run(Build.RELEASED, "write", log);
+    run(release, "write", log);
     LogInspector inspector = new LogInspector(WalConfig.of(Path.of(log)));
     Set<String> records = new HashSet<>();
     inspector.forEachRecord(record -> records.add(record.type()));
@@ -37,7 +37,7 @@ class LogCompatibilityIT {
         .contains("BOOTSTRAP", "ENTRY", "HARD_STATE", "TRUNCATE", "RESET", "COMPACT");
     assertThat(inspector.inspect().segments()).hasSizeGreaterThan(3);
 
-    List<String> released = run(Build.RELEASED, "print", log);
+    List<String> released = run(release, "print", log);
     assertThat(released).filteredOn(line -> line.startsWith("entry")).hasSize(15 + 11 + 4 + 16);
     assertThat(released).filteredOn(line -> line.startsWith("snapshot")).hasSize(2);
     assertThat(run(Build.CURRENT, "print", log)).as("after an upgrade").isEqualTo(released);
@@ -45,27 +45,54 @@ class LogCompatibilityIT {
     run(Build.CURRENT, "write", log);
     List<String> current = run(Build.CURRENT, "print", log);
     assertThat(current).filteredOn(line -> line.startsWith("entry")).hasSize(30 + 11 + 4 + 32);
-    assertThat(run(Build.RELEASED, "print", log)).as("after a rollback").isEqualTo(current);
+    assertThat(run(release, "print", log)).as("after a rollback").isEqualTo(current);
   }
 
-  @Test
-  void theReleaseReadsALogThatWasWrittenWithRepairAndThenRepaired(@TempDir Path directory)
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES)
+  void theReleaseReadsALogThatWasWrittenWithRepairAndThenRepaired(
+      Build release, @TempDir Path directory) throws IOException {
+    String log = directory.toString();
+    writeWithRepair(Build.CURRENT, directory);
+    List<String> current = run(Build.CURRENT, "print", log);
+    assertThat(run(release, "print", log)).isEqualTo(current);
+
+    corruptAndRepair(directory);
+    assertThat(run(release, "print", log)).as("after a repair").isEqualTo(current);
+    assertThat(run(release, "boot-epoch", log)).containsExactly("6");
+  }
+
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_1)
+  void aLogThatTheReleaseWroteWithRepairIsRepaired(Build release, @TempDir Path directory)
       throws IOException {
     String log = directory.toString();
-    run(Build.CURRENT, "write-with-repair", log);
-    Set<Long> marks = new HashSet<>();
-    new LogInspector(WalConfig.of(directory)).forEachRecord(record -> marks.add(record.term()));
-    assertThat(marks).as("copies of the state").contains(Long.MAX_VALUE, Long.MAX_VALUE - 1);
-    List<String> current = run(Build.CURRENT, "print", log);
-    assertThat(run(Build.RELEASED, "print", log)).isEqualTo(current);
+    writeWithRepair(release, directory);
+    List<String> released = run(release, "print", log);
+    assertThat(run(Build.CURRENT, "print", log)).isEqualTo(released);
 
-    try (RandomAccessFile first = new RandomAccessFile(log + "/00000000000000000001.wal", "rw")) {
-      first.write(new byte[64]);
-    }
-    Wal.open(WalConfig.of(directory).withSegmentBytes(64 << 10).withRepair(true)).close();
-    assertThat(directory.resolve("00000000000000000001.wal.corrupt")).exists();
-    assertThat(run(Build.RELEASED, "print", log)).as("after a repair").isEqualTo(current);
-    assertThat(run(Build.RELEASED, "boot-epoch", log)).containsExactly("6");
+    corruptAndRepair(directory);
+    assertThat(run(Build.CURRENT, "print", log)).as("after a repair").isEqualTo(released);
+  }
+
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_1)
+  void eachBuildReadsTheOthersTombstonesAndMemberState(Build release, @TempDir Path directory) {
+    String log = directory.toString();
+    run(release, "write", log);
+    run(release, DirectoryProgram.class, "write", log, "10");
+    // Starts new segments, whose heads repeat the tombstones.
+    run(release, "write", log);
+    run(release, DirectoryProgram.class, "write", log, "20");
+    assertThat(run(Build.CURRENT, DirectoryProgram.class, "print", log))
+        .as("after an upgrade")
+        .isEqualTo(directoryContents(10, 20));
+
+    run(Build.CURRENT, "write", log);
+    run(Build.CURRENT, DirectoryProgram.class, "write", log, "30");
+    assertThat(run(release, DirectoryProgram.class, "print", log))
+        .as("after a rollback")
+        .isEqualTo(directoryContents(10, 20, 30));
   }
 
   @ParameterizedTest
@@ -75,21 +102,50 @@ class LogCompatibilityIT {
         "tökén,3=[::1]:7001,1=Node-A.Example:7001,20=localhost:7001",
         "blanks,1 = a:7001, 2=b:7001 "
       })
-  void clusterIdIsUnchanged(String tokenAndMembers) throws IOException {
+  void clusterIdIsUnchanged(String tokenAndMembers) {
     String[] arguments = ("cluster-id," + tokenAndMembers).split(",", -1);
-    assertThat(run(Build.CURRENT, arguments)).hasSize(1).isEqualTo(run(Build.RELEASED, arguments));
+    List<String> id = run(Build.CURRENT, arguments);
+    assertThat(id).hasSize(1);
+    Build.releases()
+        .forEach(release -> assertThat(run(release, arguments)).as("%s", release).isEqualTo(id));
   }
 
-  private static List<String> run(Build build, String... arguments) throws IOException {
-    StringJoiner classPath = new StringJoiner(File.pathSeparator);
-    classPath.add(Project.root().resolve("examples/kv/target/test-classes").toString());
-    build.libraries().forEach(jar -> classPath.add(jar.toString()));
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(
-        List.of(
-            "-XX:TieredStopAtLevel=1", "-cp", classPath.toString(), LogProgram.class.getName()));
-    command.addAll(List.of(arguments));
-    return Shell.run(command.toArray(String[]::new)).succeeds().out().lines().toList();
+  private static void writeWithRepair(Build build, Path directory) throws IOException {
+    run(build, "write-with-repair", directory.toString());
+    Set<Long> marks = new HashSet<>();
+    new LogInspector(WalConfig.of(directory)).forEachRecord(record -> marks.add(record.term()));
+    assertThat(marks).as("copies of the state").contains(Long.MAX_VALUE, Long.MAX_VALUE - 1);
+  }
+
+  private static void corruptAndRepair(Path directory) throws IOException {
+    try (RandomAccessFile first =
+        new RandomAccessFile(directory + "/00000000000000000001.wal", "rw")) {
+      first.write(new byte[64]);
+    }
+    Wal.open(WalConfig.of(directory).withSegmentBytes(64 << 10).withRepair(true)).close();
+    assertThat(directory.resolve("00000000000000000001.wal.corrupt")).exists();
+  }
+
+  /** What {@link DirectoryProgram} prints after it has written these groups. */
+  private static List<String> directoryContents(int... groups) {
+    List<String> lines = new ArrayList<>();
+    TreeMap<Integer, Integer> marks = new TreeMap<>();
+    for (int group : groups) {
+      lines.add("group " + group + " ended in term 300 at 2/1, deleted");
+      lines.add("group " + (group + 1) + " ended in term 300 at 2/1, readmitted in term 301");
+      marks.put(group, -group);
+    }
+    lines.add(
+        "OLDER_COPY: finding %d, repairable false, replacement true, former groups %s, boot marks %s"
+            .formatted(marks.lastKey(), marks.keySet(), marks));
+    return lines;
+  }
+
+  private static List<String> run(Build build, String... arguments) {
+    return run(build, LogProgram.class, arguments);
+  }
+
+  private static List<String> run(Build build, Class<?> program, String... arguments) {
+    return Shell.run(build.program(program, arguments)).succeeds().out().lines().toList();
   }
 }

@@ -30,11 +30,11 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Writes and prints a write-ahead log. {@link LogCompatibilityIT} runs it with the jars of either
- * build, so it may use only the API of the release.
+ * Writes and prints a write-ahead log. {@link LogCompatibilityIT} runs it with the jars of each
+ * build, so it may use only the API of 8b1a292.
  *
  * <p>Arguments: {@code write DIR}, {@code print DIR}, {@code boot-epoch DIR}, {@code
- * write-with-repair DIR} (not with the release), or {@code cluster-id TOKEN MEMBER...}.
+ * write-with-repair DIR} (not with 8b1a292), or {@code cluster-id TOKEN MEMBER...}.
  */
 final class LogProgram {
   private static final int GROUPS = 4;

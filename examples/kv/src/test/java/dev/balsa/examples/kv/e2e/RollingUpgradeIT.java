@@ -18,13 +18,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Upgrades three members of the release one by one under load, and rolls them back. */
+/** Upgrades three members of a release one by one under load, and rolls them back. */
 @Tag("e2e")
 @Timeout(420)
 class RollingUpgradeIT {
@@ -35,19 +36,30 @@ class RollingUpgradeIT {
 
   private Cluster cluster;
 
-  @BeforeEach
-  void startReleasedCluster() {
-    cluster =
-        Cluster.start("upgrade", 3, Build.RELEASED.member(), List.of("--snapshot-count=2000"));
+  private void startCluster(Build release) {
+    cluster = Cluster.start("upgrade", 3, release.member(), List.of("--snapshot-count=2000"));
+    if (release.featureLevel() > 0) {
+      // A cluster whose leader restarts before this would stay at level 0.
+      for (MemberProcess member : cluster.members()) {
+        Await.that(
+            "the feature level of " + release,
+            Cluster.SERVES,
+            () -> featureLevel(member).out().startsWith(levelOf(release)));
+      }
+    }
   }
 
   @AfterEach
   void stopCluster() {
-    cluster.close();
+    if (cluster != null) {
+      cluster.close();
+    }
   }
 
-  @Test
-  void upgradeAndRollbackLoseNoAcknowledgedWrite() throws IOException {
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES)
+  void upgradeAndRollbackLoseNoAcknowledgedWrite(Build release) throws IOException {
+    startCluster(release);
     MemberProcess first = cluster.member(1);
     MemberProcess second = cluster.member(2);
     MemberProcess third = cluster.member(3);
@@ -60,21 +72,21 @@ class RollingUpgradeIT {
       second.kill();
       start(second, Build.CURRENT, upgrade);
       // Both other members run the current build.
-      catchUpBySnapshot(third, Build.RELEASED, upgrade);
+      catchUpBySnapshot(third, release, upgrade);
       moveLeaderTo(third, upgrade);
       restart(third, Build.CURRENT, upgrade);
       upgrade.stop();
       upgrade.verifyOnEveryMember();
-      assertThat(featureLevel(first).succeeds().out()).startsWith("feature level 0 ");
+      assertThat(featureLevel(first).succeeds().out()).startsWith(levelOf(release));
 
       try (PutLoad rollback = PutLoad.start(cluster, PUTS_PER_SECOND)) {
         // Each directory gets a snapshot that the current build wrote.
         writeUntilSnapshot(cluster.members(), appliedIndex(cluster.awaitLeader()) + 1);
         moveLeaderTo(first, rollback);
-        restart(first, Build.RELEASED, rollback);
+        restart(first, release, rollback);
         second.kill();
-        start(second, Build.RELEASED, rollback);
-        restart(third, Build.RELEASED, rollback);
+        start(second, release, rollback);
+        restart(third, release, rollback);
         rollback.stop();
         upgrade.verifyOnEveryMember();
         rollback.verifyOnEveryMember();
@@ -83,8 +95,15 @@ class RollingUpgradeIT {
     }
   }
 
-  @Test
-  void featureLevelIsRaisedOnlyWhenAllMembersAreUpgraded() {
+  static Stream<Build> releasesBelowTheNewestLevel() {
+    return Build.releases()
+        .filter(release -> release.featureLevel() < Build.CURRENT.featureLevel());
+  }
+
+  @ParameterizedTest
+  @MethodSource("releasesBelowTheNewestLevel")
+  void featureLevelIsRaisedOnlyWhenAllMembersAreUpgraded(Build release) {
+    startCluster(release);
     MemberProcess first = cluster.member(1);
     MemberProcess last = cluster.member(3);
     String lastId = Long.toHexString(status(last).getHeader().getMemberId());
@@ -93,26 +112,30 @@ class RollingUpgradeIT {
       restart(cluster.member(2), Build.CURRENT, load);
       moveLeaderTo(first, load);
       assertThat(featureLevel(first, "raise").fails(1).err()).contains(lastId);
-      assertThat(featureLevel(first).succeeds().out()).startsWith("feature level 0 ");
+      assertThat(featureLevel(first).succeeds().out()).startsWith(levelOf(release));
 
       restart(last, Build.CURRENT, load);
-      assertThat(featureLevel(last).succeeds().out()).startsWith("feature level 0 ");
-      assertThat(featureLevel(last, "raise").succeeds().out()).startsWith("feature level 1 ");
+      assertThat(featureLevel(last).succeeds().out()).startsWith(levelOf(release));
+      assertThat(featureLevel(last, "raise").succeeds().out()).startsWith(levelOf(Build.CURRENT));
 
       // A rollback is now refused, and the attempt does not harm the member's data.
       assertThat(last.stop()).isZero();
-      last.use(Build.RELEASED.member());
+      last.use(release.member());
       cluster.start(last);
       Await.that(
           "a refusal of the released member",
           Cluster.SERVES,
-          () -> first.log().contains("it supports feature level 0"));
+          () -> first.log().contains("it supports feature level " + release.featureLevel()));
       assertThat(cluster.client(last).serves()).isFalse();
       last.kill();
       start(last, Build.CURRENT, load);
       load.stop();
       load.verifyOnEveryMember();
     }
+  }
+
+  private static String levelOf(Build build) {
+    return "feature level " + build.featureLevel() + " ";
   }
 
   private static Shell.Output featureLevel(MemberProcess member, String... action) {
