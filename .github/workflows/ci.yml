@@ -11,11 +11,11 @@ permissions:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
-          # .ci/compatibility builds the released commit from the history.
+          # .ci/compatibility builds the released commits from the history.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-java@v5

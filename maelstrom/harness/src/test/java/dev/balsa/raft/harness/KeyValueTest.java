@@ -54,7 +54,6 @@ class KeyValueTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"auth", "lease", "lock", "watch"})
-  @Tag("extended")
   void isValidWhileRunningMembersInstallSnapshots(String workload) throws Exception {
     JsonNode results = null;
     for (int seed = 1; seed <= ATTEMPTS; seed++) {

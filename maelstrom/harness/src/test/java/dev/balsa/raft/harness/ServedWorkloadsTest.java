@@ -29,7 +29,6 @@ class ServedWorkloadsTest {
         "txn-list-append",
         "txn-rw-register"
       })
-  @Tag("extended")
   void allWorkloadsAreServed(String workload) throws Exception {
     int code =
         Runs.run(

@@ -71,7 +71,6 @@ class MemoryBudgetLoadTest {
   private MemberProcess member;
 
   @Test
-  @Tag("extended")
   void memberWithASmallHeapServesOneClientWhileOthersMisbehave() throws Exception {
     List<String> program = new ArrayList<>();
     program.add("env");
