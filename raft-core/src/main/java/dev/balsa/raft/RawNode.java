@@ -10,6 +10,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.FetchRequest;
+import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.RaftConfig;
@@ -447,6 +448,41 @@ public final class RawNode {
    */
   public boolean hasLostEntries() {
     return raft.replacements().hasLostEntries();
+  }
+
+  /**
+   * The host has found that this log may lack what this member has promised. The member gives up
+   * leadership, and from here on behaves as if it {@linkplain #hasLostEntries had lost entries}.
+   */
+  public void withdraw() {
+    raft.wake();
+    raft.replacements().withdraw();
+  }
+
+  /**
+   * Makes this member, as leader, give the group a {@link dev.balsa.raft.model.Founding} if it has
+   * none: as the first entry of a new group, and in an existing one from feature level 1. Commands
+   * are refused with {@code TRANSFERRING} until that entry has committed.
+   *
+   * @param id a random number, drawn for this start and this group; 0, the default, for none
+   */
+  public void setFoundingId(long id) {
+    raft.wake();
+    raft.foundings().setId(id);
+  }
+
+  /** Sets what the election of a new group's first leader needs; by default a majority. */
+  public void setFirstElection(FirstElection rule) {
+    raft.wake();
+    raft.foundings().setFirstElection(rule);
+  }
+
+  /**
+   * Whether the sender's log has a founding that this member's can never have. {@link #step} checks
+   * that itself; a host must check the messages that it handles. Changes nothing.
+   */
+  public boolean isOfOtherFounding(Message message) {
+    return raft.foundings().isForeign(message.route());
   }
 
   /** Whether {@link #ready} has something to say. */

@@ -189,6 +189,8 @@ final class Admission {
       case SLEEP,
           REPLACEMENT,
           HOST_HEARTBEAT,
+          START_NOTICE,
+          LOG_CHECK,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->
@@ -220,11 +222,7 @@ final class Admission {
         raft.out()
             .sendAfterPersist(
                 new AppendEntriesResponse(
-                    new Route(raft.self(), message.route().from()),
-                    raft.term(),
-                    true,
-                    0,
-                    EntryId.ZERO));
+                    raft.routeTo(message.route().from()), raft.term(), true, 0, EntryId.ZERO));
         yield false;
       }
       // Requests of a member that has not heard of the term yet, and answers that are known by
@@ -238,6 +236,8 @@ final class Admission {
           SLEEP,
           REPLACEMENT,
           HOST_HEARTBEAT,
+          START_NOTICE,
+          LOG_CHECK,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

@@ -109,9 +109,18 @@ final class Candidate implements Role {
       return;
     }
     switch (raft.quorum().result(id -> ballots.getOrDefault(id, Ballot.MISSING))) {
-      case WON -> onWon();
+      case WON -> maybeWin();
       case LOST -> raft.elections().becomeFollower(raft.term(), 0);
       case PENDING -> {}
+    }
+  }
+
+  private void maybeWin() {
+    // A founder that does not answer may hold the log of an earlier founding.
+    if (!raft.foundings().needsAllVotes()
+        || raft.membership().members().stream()
+            .allMatch(each -> ballots.get(each.id()) == Ballot.GRANTED)) {
+      onWon();
     }
   }
 

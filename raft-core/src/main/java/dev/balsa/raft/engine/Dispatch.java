@@ -52,6 +52,8 @@ interface Dispatch {
       case SLEEP,
           REPLACEMENT,
           HOST_HEARTBEAT,
+          START_NOTICE,
+          LOG_CHECK,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

@@ -174,6 +174,9 @@ public final class Elections {
    * not win, and would only stay in the way of those that can.
    */
   boolean mayCampaign() {
+    if (!raft.foundings().mayCampaign()) {
+      return false;
+    }
     if (raft.replacements().abstains()) {
       return false;
     }

@@ -93,7 +93,9 @@ final class Leader implements Role {
 
   /** Opens the term with an entry of its own, without which nothing older could be committed. */
   void start() {
-    raft.changes().append(Entry.noOp(nextId()));
+    if (!reconfiguration.maybeFound()) {
+      raft.changes().append(Entry.noOp(nextId()));
+    }
   }
 
   /** The id of the entry that is appended next. */
@@ -187,6 +189,11 @@ final class Leader implements Role {
   ProposeResult propose(List<byte[]> commands) {
     if (transfer.isUnderWay() || isLeaving()) {
       return ProposeResult.refused(raft.refusal(Refusal.Reason.TRANSFERRING));
+    }
+    if (raft.foundings().isPending()) {
+      // The reason that followers of every version retry.
+      return ProposeResult.refused(
+          raft.refusal(Refusal.Reason.TRANSFERRING, "the founding id is not committed yet"));
     }
     if (raft.isStorageFull()) {
       return ProposeResult.refused(LimitRefusals.leaderDiskFull(raft));

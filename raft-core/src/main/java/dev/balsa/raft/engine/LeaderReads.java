@@ -58,7 +58,7 @@ final class LeaderReads {
    * @param hasCommittedInTerm whether this leader's commit index is known to be the latest
    */
   boolean maybeAdd(ReadIndex question, boolean hasCommittedInTerm) {
-    Route replyTo = new Route(raft.self(), question.route().from());
+    Route replyTo = raft.routeTo(question.route().from());
     ReadIndexQueue.Read read = new ReadIndexQueue.Read(question.request(), replyTo);
     if (hasCommittedInTerm && confirms(question)) {
       answer(read, raft.log().commitIndex(), null);

@@ -112,11 +112,26 @@ final class LogReceiver {
     return false;
   }
 
+  /** Whether the leader has committed another entry at an index that is committed here. */
+  private boolean reportsConflict(Message message, EntryId committed) {
+    boolean isConflict = isNotOurCommitted(committed);
+    if (isConflict) {
+      String detail = "its entry " + committed + ", commit " + raft.log().commitId();
+      raft.out().violation(message.from(), Kind.TRUNCATES_COMMITTED, detail);
+    }
+    return isConflict;
+  }
+
   private boolean isNotOurCommitted(EntryId id) {
     RaftLog log = raft.log();
-    return id.index() <= log.commitIndex()
-        && log.termOf(id.index()) != RaftLog.UNKNOWN_TERM
-        && !log.holds(id);
+    if (id.index() > log.commitIndex()) {
+      return false;
+    }
+    // Terms never fall along a log, so even a compacted entry is of no later term than the
+    // snapshot.
+    return log.termOf(id.index()) == RaftLog.UNKNOWN_TERM
+        ? id.term() > log.snapshot().id().term()
+        : !log.holds(id);
   }
 
   /**
@@ -150,6 +165,9 @@ final class LogReceiver {
     if (!isFromLeader(heartbeat)) {
       return;
     }
+    if (reportsConflict(heartbeat, heartbeat.commit())) {
+      return;
+    }
     if (raft.replacements().revealsLoss(heartbeat)) {
       return;
     }
@@ -172,6 +190,9 @@ final class LogReceiver {
       return;
     }
     SnapshotMetadata snapshot = offer.snapshot();
+    if (reportsConflict(offer, snapshot.id())) {
+      return;
+    }
     MemberId leader = offer.route().from();
     if (!repair().wants(snapshot) && maybeFastForward(snapshot, leader)) {
       return;
@@ -283,8 +304,9 @@ final class LogReceiver {
 
   private Route replyTo(MemberId member) {
     if (replied == null || !replied.to().equals(member)) {
-      replied = new Route(raft.self(), member);
+      replied = raft.routeTo(member);
     }
+    replied = raft.refreshed(replied);
     return replied;
   }
 

@@ -42,6 +42,7 @@ public final class Raft {
   private final LogReceiver receiver;
   private final Settings settings;
   private final Replacements replacements;
+  private final Foundings foundings;
   private final Elections elections;
 
   /** Ticks since the node was made. */
@@ -63,6 +64,7 @@ public final class Raft {
     this.receiver = new LogReceiver(this);
     this.settings = new Settings(this);
     this.replacements = new Replacements(this);
+    this.foundings = new Foundings(this);
     this.changes = new LogChanges(this, recovered, applied);
     this.elections = new Elections(this, recovered.hardState());
     if (trace != null) {
@@ -89,6 +91,7 @@ public final class Raft {
     this.receiver = other.receiver.copy(this);
     this.settings = other.settings.copy(this);
     this.replacements = other.replacements.copy(this);
+    this.foundings = other.foundings.copy(this);
     this.now = other.now;
     this.elections = other.elections.copy(this);
   }
@@ -107,6 +110,7 @@ public final class Raft {
     elections.encodeState(sink);
     settings.encodeState(sink);
     replacements.encodeState(sink);
+    foundings.encodeState(sink);
   }
 
   // ---------------------------------------------------------------- what the roles see
@@ -167,6 +171,11 @@ public final class Raft {
   /** What this member may do after a loss of its state. */
   public Replacements replacements() {
     return replacements;
+  }
+
+  /** Which founding of the group this member belongs to. */
+  public Foundings foundings() {
+    return foundings;
   }
 
   VoteRules votes() {
@@ -252,7 +261,19 @@ public final class Raft {
   /** The route to a member, by the incarnation that the configuration names. */
   Route routeTo(long id) {
     Member member = membership().member(id);
-    return new Route(self, member == null ? new MemberId(id, 0) : member.memberId());
+    return routeTo(member == null ? new MemberId(id, 0) : member.memberId());
+  }
+
+  /** The route to this incarnation. */
+  Route routeTo(MemberId member) {
+    return new Route(self, member, foundings.own(), foundings.isFounded());
+  }
+
+  /** A route that was kept, or a new one if this member's founding has changed since. */
+  Route refreshed(Route kept) {
+    boolean isCurrent =
+        kept.founding().equals(foundings.own()) && kept.isFounded() == foundings.isFounded();
+    return isCurrent ? kept : routeTo(kept.to());
   }
 
   // ---------------------------------------------------------------- rest
@@ -323,12 +344,16 @@ public final class Raft {
 
   /** A peer's message. Never throws for what it says. */
   public void step(Message message) {
+    if (foundings.intercepts(message)) {
+      return;
+    }
     if (replacements.intercepts(message)) {
       return;
     }
     if (!admission.admits(message)) {
       return;
     }
+    foundings.onAdmitted(message);
     Dispatch.of(message.type()).dispatch(this, message);
   }
 

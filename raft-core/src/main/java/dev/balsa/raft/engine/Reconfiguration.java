@@ -166,6 +166,28 @@ final class Reconfiguration {
     if (obstacle() == null && raft.now() >= binding.dueAt()) {
       append(binding.bound());
     }
+    Membership introduction = introduction();
+    if (introduction != null) {
+      append(introduction);
+    }
+  }
+
+  /**
+   * Opens a new group's log with its founding id, in place of the no-op. That needs no commit in
+   * this term first, because the quorums stay the same.
+   */
+  boolean maybeFound() {
+    Membership first =
+        raft.foundings().isNew() ? raft.foundings().introduction(leader.nextId().index()) : null;
+    if (first != null) {
+      append(first);
+    }
+    return first != null;
+  }
+
+  /** The configuration that gives an existing group its founding id now, or null. */
+  private Membership introduction() {
+    return obstacle() == null ? raft.foundings().introduction(leader.nextId().index()) : null;
   }
 
   /**
@@ -211,6 +233,9 @@ final class Reconfiguration {
 
   /** The next tick at which there may be something to do, {@link Long#MAX_VALUE} if nothing. */
   long dueAt() {
+    if (introduction() != null) {
+      return 0;
+    }
     return obstacle() == null ? binding.dueAt() : Long.MAX_VALUE;
   }
 

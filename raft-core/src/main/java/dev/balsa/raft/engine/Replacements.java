@@ -87,6 +87,12 @@ public final class Replacements {
     maybeQueryFounders();
   }
 
+  /** See {@link dev.balsa.raft.RawNode#withdraw}. */
+  public void withdraw() {
+    state = State.LOST;
+    raft.elections().becomeFollower(raft.term(), 0);
+  }
+
   /** Whether this member must not campaign. */
   public boolean abstains() {
     return state != State.INTACT;
@@ -158,7 +164,7 @@ public final class Replacements {
   }
 
   private void answer(Message message, Kind kind, long term, long replaces) {
-    Route route = new Route(raft.self(), message.route().from());
+    Route route = raft.routeTo(message.route().from());
     raft.out().send(new Replacement(route, term, kind, replaces));
   }
 
@@ -199,7 +205,7 @@ public final class Replacements {
       answer(heartbeat, Kind.LOST_ENTRIES, heartbeat.term(), 0);
     } else {
       // All that level 0 can say. The leader cannot distinguish it from a delayed rejection.
-      Route route = new Route(raft.self(), heartbeat.route().from());
+      Route route = raft.routeTo(heartbeat.route().from());
       raft.out()
           .sendAfterPersist(
               new AppendEntriesResponse(route, raft.term(), true, commit.index(), EntryId.ZERO));

@@ -7,6 +7,7 @@ import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.FetchRequest;
@@ -255,7 +256,7 @@ final class Replicator {
     if (peer.snapshotWanted() > 0
         && peer.snapshotWanted() <= snapshot.index()
         && peer.state() != ProgressState.SNAPSHOT) {
-      raft.out().send(new InstallSnapshot(peer.route(), raft.term(), snapshot));
+      raft.out().send(new InstallSnapshot(routeTo(peer), raft.term(), snapshot));
     }
   }
 
@@ -388,7 +389,7 @@ final class Replicator {
     RaftLog log = raft.log();
     long prev = peer.next() - 1;
     long commit = log.commitIndex();
-    raft.out().send(new AppendEntries(peer.route(), raft.term(), log.idAt(prev), entries, commit));
+    raft.out().send(new AppendEntries(routeTo(peer), raft.term(), log.idAt(prev), entries, commit));
     long last = prev + entries.size();
     long bytes = 0;
     for (int i = 0; i < entries.size(); i++) {
@@ -400,7 +401,7 @@ final class Replicator {
 
   private void offerSnapshot(Progress peer) {
     peer.becomeSnapshot(raft.log().snapshot().index(), raft.now());
-    raft.out().send(new InstallSnapshot(peer.route(), raft.term(), raft.log().snapshot()));
+    raft.out().send(new InstallSnapshot(routeTo(peer), raft.term(), raft.log().snapshot()));
   }
 
   /** Entries that were asked for a peer have been read. */
@@ -443,7 +444,13 @@ final class Replicator {
     long commit = Math.min(peer.match(), raft.log().commitIndex());
     boolean isKnown = raft.log().termOf(commit) != RaftLog.UNKNOWN_TERM;
     EntryId id = isKnown ? raft.log().idAt(commit) : EntryId.ZERO;
-    raft.out().send(new Heartbeat(peer.route(), raft.term(), id, round, needsAck));
+    raft.out().send(new Heartbeat(routeTo(peer), raft.term(), id, round, needsAck));
     peer.onCommitSent(commit);
+  }
+
+  /** The peer's route, with this leader's current founding. */
+  Route routeTo(Progress peer) {
+    peer.routeTo(raft.refreshed(peer.route()));
+    return peer.route();
   }
 }

@@ -196,7 +196,7 @@ public final class Requests {
   // ---------------------------------------------------------------- peers' requests, and answers
 
   void onReadIndex(ReadIndex message) {
-    Route replyTo = new Route(raft.self(), message.route().from());
+    Route replyTo = raft.routeTo(message.route().from());
     Refusal refusal = null;
     if (!(raft.role() instanceof Leader leading)) {
       refusal = raft.refusal(Refusal.Reason.NOT_LEADER);
@@ -234,7 +234,7 @@ public final class Requests {
     raft.out()
         .send(
             new ProposeResponse(
-                new Route(raft.self(), message.route().from()),
+                raft.routeTo(message.route().from()),
                 raft.term(),
                 message.first(),
                 message.payloads().size(),

@@ -3,7 +3,6 @@ package dev.balsa.raft.engine;
 
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
-import dev.balsa.raft.message.Route;
 
 /**
  * Whether to give a vote: by term, by vote, and by log, whatever the configuration says of the
@@ -102,7 +101,7 @@ final class VoteRules {
   private void answer(RequestVote request, boolean granted, long term) {
     RequestVoteResponse response =
         new RequestVoteResponse(
-            new Route(raft.self(), request.route().from()),
+            raft.routeTo(request.route().from()),
             term,
             request.preVote(),
             granted,

@@ -99,7 +99,8 @@ public final class Changer {
             learners,
             IdSet.EMPTY,
             false,
-            current.featureLevel()),
+            current.featureLevel(),
+            current.founding()),
         null,
         "");
   }
@@ -207,7 +208,8 @@ public final class Changer {
             without(learners, learnersNext),
             learnersNext,
             isJoint && autoLeave,
-            current.featureLevel());
+            current.featureLevel(),
+            current.founding());
     return next.equals(current)
         ? Result.invalid("nothing would change")
         : new Result(next, null, "");

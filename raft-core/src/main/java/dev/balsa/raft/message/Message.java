@@ -25,7 +25,9 @@ public sealed interface Message
         ChangeMembership,
         ChangeMembershipResponse,
         RepairRequest,
-        RepairResponse {
+        RepairResponse,
+        StartNotice,
+        LogCheck {
 
   /** Which kind this is. */
   MessageType type();

@@ -24,7 +24,7 @@ public record Member(
    * Starts the line of the context that holds the client address. Stored there, it needs no new
    * format: a release that does not know it takes it for the last line of the note, and keeps it.
    */
-  private static final String CLIENT_ADDRESS = "\n\037client-address=";
+  static final String CLIENT_ADDRESS = "\n\037client-address=";
 
   private static final int MAX_CLIENT_ADDRESS_LENGTH = 1024;
 

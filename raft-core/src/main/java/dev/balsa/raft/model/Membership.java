@@ -21,6 +21,8 @@ import java.util.Optional;
  * @param learnersNext voters of the outgoing half that become learners when the joint phase ends
  * @param autoLeave whether the leader ends the joint phase by itself
  * @param featureLevel the newest message, entry and record types that may be used, from 0
+ * @param founding which founding of the group this is; {@link Founding#NONE} until a leader has
+ *     drawn an id
  */
 public record Membership(
     EntryId id,
@@ -30,7 +32,9 @@ public record Membership(
     IdSet learners,
     IdSet learnersNext,
     boolean autoLeave,
-    int featureLevel) {
+    int featureLevel,
+    Founding founding) {
+
   /** The configuration of a node that has not been admitted anywhere. */
   public static final Membership NONE =
       new Membership(
@@ -38,6 +42,7 @@ public record Membership(
 
   public Membership {
     Objects.requireNonNull(id, "id");
+    Objects.requireNonNull(founding, "founding");
     members = List.copyOf(members);
     IdSet named = voters.plus(outgoingVoters).plus(learners).plus(learnersNext);
     IdSet listed = idsOf(members);
@@ -65,6 +70,28 @@ public record Membership(
     }
   }
 
+  /** A configuration without a founding id. */
+  public Membership(
+      EntryId id,
+      List<Member> members,
+      IdSet voters,
+      IdSet outgoingVoters,
+      IdSet learners,
+      IdSet learnersNext,
+      boolean autoLeave,
+      int featureLevel) {
+    this(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        Founding.NONE);
+  }
+
   private static IdSet idsOf(List<Member> members) {
     long[] ids = new long[members.size()];
     for (int i = 0; i < ids.length; i++) {
@@ -89,19 +116,57 @@ public record Membership(
   /** The same configuration, carried by the entry {@code id}. */
   public Membership at(EntryId id) {
     return new Membership(
-        id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel);
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding);
   }
 
   /** The same configuration with these descriptions of its members. */
   public Membership withMembers(List<Member> members) {
     return new Membership(
-        id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel);
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding);
   }
 
   /** The same configuration at this feature level. */
   public Membership withFeatureLevel(int featureLevel) {
     return new Membership(
-        id, members, voters, outgoingVoters, learners, learnersNext, autoLeave, featureLevel);
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding);
+  }
+
+  /** The same configuration with this founding. */
+  public Membership withFounding(Founding founding) {
+    return new Membership(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding);
   }
 
   public boolean isJoint() {

@@ -42,8 +42,8 @@ public final class MembershipCodec {
     require(membership.members().size() <= MAX_MEMBERS, "too many members");
     List<byte[]> contexts = new ArrayList<>(membership.members().size());
     int size = 1 + 1 + 4 + 4;
-    for (Member member : membership.members()) {
-      byte[] context = member.context().getBytes(StandardCharsets.UTF_8);
+    for (String stored : FoundingLine.write(membership)) {
+      byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
       contexts.add(context);
       size += BYTES_BESIDE_CONTEXT + context.length;
@@ -78,7 +78,7 @@ public final class MembershipCodec {
    */
   public static Membership decode(EntryId id, byte[] bytes) {
     try {
-      return decode(id, ByteBuffer.wrap(bytes));
+      return FoundingLine.read(decode(id, ByteBuffer.wrap(bytes)));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("a configuration ends before its end", e);
     }

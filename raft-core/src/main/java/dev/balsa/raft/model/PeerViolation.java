@@ -27,6 +27,8 @@ public record PeerViolation(long from, Kind kind, String detail) {
     /** An acknowledgement of what was never sent. */
     IMPOSSIBLE_ACKNOWLEDGEMENT,
     /** A follower lacks entries that it has acknowledged. */
-    LOST_ENTRIES
+    LOST_ENTRIES,
+    /** From a member of another {@link Founding} of the group. */
+    OTHER_FOUNDING
   }
 }

@@ -24,6 +24,9 @@ import java.util.List;
  * @param snapshotFailures how many snapshots in a row this member has failed to write; 0 after one
  *     succeeds. While it is above 0 the log is not compacted. Always 0 in the status of a {@code
  *     RawNode}, which writes no snapshots
+ * @param foundingConflict empty, unless this member has recently met another {@link Founding} of
+ *     its group: then one line for the operator, with the remedy. Always empty in the status of a
+ *     {@code RawNode}
  */
 public record Status(
     MemberId self,
@@ -41,7 +44,47 @@ public record Status(
     long transferee,
     Membership membership,
     List<PeerProgress> progress,
-    int snapshotFailures) {
+    int snapshotFailures,
+    String foundingConflict) {
+
+  /** A status without a founding conflict. */
+  public Status(
+      MemberId self,
+      long group,
+      RoleType role,
+      long leader,
+      HardState hardState,
+      EntryId last,
+      long durableIndex,
+      long appliedIndex,
+      long firstIndex,
+      long snapshotIndex,
+      boolean storageFull,
+      boolean diskStalled,
+      long transferee,
+      Membership membership,
+      List<PeerProgress> progress,
+      int snapshotFailures) {
+    this(
+        self,
+        group,
+        role,
+        leader,
+        hardState,
+        last,
+        durableIndex,
+        appliedIndex,
+        firstIndex,
+        snapshotIndex,
+        storageFull,
+        diskStalled,
+        transferee,
+        membership,
+        progress,
+        snapshotFailures,
+        "");
+  }
+
   /** A status without snapshot failures. */
   public Status(
       MemberId self,

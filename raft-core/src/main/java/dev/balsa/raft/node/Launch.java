@@ -31,6 +31,7 @@ final class Launch {
   NodeListener listener = NodeListener.NONE;
   @Nullable ScheduledExecutorService loop;
   @Nullable Path machineDirectory;
+  boolean requiresAllFounders;
 
   /** A durable state machine that no host has taken over yet. */
   @Nullable AutoCloseable unadded;
@@ -68,6 +69,7 @@ final class Launch {
         .transport(transport)
         .options(options)
         .machineDirectory(machineDirectory)
+        .requireAllFounders(requiresAllFounders)
         .listener(listener);
   }
 

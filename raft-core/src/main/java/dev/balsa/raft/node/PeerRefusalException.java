@@ -29,7 +29,8 @@ public final class PeerRefusalException extends IllegalStateException {
   /**
    * Whether to start the member again, with new state machines and the same directories. That start
    * sets the files aside and repairs the member from its peers. True only with {@link
-   * NodeOptions#repair}, and never twice in a row for one finding.
+   * NodeOptions#repair}, only after peers have shown that they no longer need the files, and never
+   * twice in a row for one finding.
    */
   public boolean isRepairedByRestart() {
     return isRepairedByRestart;

@@ -350,6 +350,7 @@ public final class RaftHost implements AutoCloseable {
     private LogEngine storage;
     private Transport transport;
     private Path machineDirectory;
+    private boolean requiresAllFounders;
     private NodeOptions options = NodeOptions.DEFAULTS;
     private NodeListener listener = NodeListener.NONE;
     private LongFunction<TraceSink> traces = group -> null;
@@ -373,6 +374,12 @@ public final class RaftHost implements AutoCloseable {
     /** See {@link RaftNodeBuilder#machineDirectory}. */
     public Builder machineDirectory(Path machineDirectory) {
       this.machineDirectory = machineDirectory;
+      return this;
+    }
+
+    /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group of the host. */
+    public Builder requireAllFounders(boolean isRequired) {
+      this.requiresAllFounders = isRequired;
       return this;
     }
 
@@ -433,7 +440,9 @@ public final class RaftHost implements AutoCloseable {
       requireCarried("maxCommandBytes", (long) options.maxCommandBytes() + Entry.OVERHEAD_BYTES);
       requireCarried("maxBytesPerAppend", options.maxBytesPerAppend());
       return new RaftHost(
-          new HostContext(clock, storage, transport, options, listener, machineDirectory), traces);
+          new HostContext(
+              clock, storage, transport, options, listener, machineDirectory, requiresAllFounders),
+          traces);
     }
 
     /** One message that is too long would never arrive, and hold up all that follows it. */

@@ -70,6 +70,12 @@ public final class RaftHostBuilder {
     return bootstrap(bootstrap);
   }
 
+  /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group of the host. */
+  public RaftHostBuilder requireAllFounders(boolean isRequired) {
+    launch.requiresAllFounders = isRequired;
+    return this;
+  }
+
   /**
    * Joins an existing cluster through these {@code host:port} addresses of its hosts. Groups for
    * which no members are named wait to be admitted.

@@ -70,6 +70,17 @@ public final class RaftNodeBuilder<R> {
   }
 
   /**
+   * Whether a new group elects its first leader only when all members given to {@code bootstrap}
+   * vote for it. Default false: a majority is enough, so a majority that has lost its disks and
+   * cannot reach the others founds the group a second time. Later elections need a majority either
+   * way. Give every founder the same value.
+   */
+  public RaftNodeBuilder<R> requireAllFounders(boolean isRequired) {
+    launch.requiresAllFounders = isRequired;
+    return this;
+  }
+
+  /**
    * The state machine: empty, or durable. The node closes a durable one, also if it cannot start.
    */
   public RaftNodeBuilder<R> stateMachine(StateMachine<R> stateMachine) {

@@ -11,6 +11,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -24,86 +25,144 @@ public final class DirectoryState {
   public static final int MAX_BOOT_MARKS = 4_096;
 
   /** The state of a member's first directory before its first start. */
-  public static final DirectoryState NEW =
-      new DirectoryState(null, "", true, false, new TreeSet<>(), new TreeMap<>());
+  public static final DirectoryState NEW = new DirectoryState(new Fields());
 
-  private final @Nullable HandshakeRefusal refusal;
-  private final String finding;
-  private final boolean isRepairable;
-  private final boolean isReplacement;
-  private final SortedSet<Long> formerGroups;
-  private final SortedMap<Long, Long> bootMarks;
+  /** The values of a state; changed only while a new state is being made. */
+  private static final class Fields {
+    @Nullable HandshakeRefusal refusal;
+    String finding = "";
+    boolean isRepairable = true;
+    boolean needsProof;
+    boolean isReplacement;
+    boolean wasRefused;
+    final TreeSet<Long> formerGroups = new TreeSet<>();
+    final TreeSet<Long> supersededGroups = new TreeSet<>();
+    final TreeMap<Long, Long> bootMarks = new TreeMap<>();
+  }
 
-  private DirectoryState(
-      @Nullable HandshakeRefusal refusal,
-      String finding,
-      boolean isRepairable,
-      boolean isReplacement,
-      SortedSet<Long> formerGroups,
-      SortedMap<Long, Long> bootMarks) {
-    this.refusal = refusal;
-    this.finding = finding;
-    this.isRepairable = isRepairable;
-    this.isReplacement = isReplacement;
-    this.formerGroups = formerGroups;
-    this.bootMarks = bootMarks;
+  private final Fields fields;
+
+  private DirectoryState(Fields fields) {
+    this.fields = fields;
+  }
+
+  private DirectoryState with(Consumer<Fields> change) {
+    Fields next = new Fields();
+    next.refusal = fields.refusal;
+    next.finding = fields.finding;
+    next.isRepairable = fields.isRepairable;
+    next.needsProof = fields.needsProof;
+    next.isReplacement = fields.isReplacement;
+    next.wasRefused = fields.wasRefused;
+    next.formerGroups.addAll(fields.formerGroups);
+    next.supersededGroups.addAll(fields.supersededGroups);
+    next.bootMarks.putAll(fields.bootMarks);
+    change.accept(next);
+    return new DirectoryState(next);
   }
 
   /** Why this incarnation must never take part again; null if it may. */
   public @Nullable HandshakeRefusal refusal() {
-    return refusal;
+    return fields.refusal;
   }
 
   /** What led to the {@link #refusal}, for people; empty without one. */
   public String finding() {
-    return finding;
+    return fields.finding;
   }
 
   /** False if the peer that refused this directory said that it accepts no replacement either. */
   public boolean isRepairable() {
-    return isRepairable;
+    return fields.isRepairable;
   }
 
   /** The same, but not {@linkplain #isRepairable repairable}. */
   public DirectoryState unrepairable() {
-    return new DirectoryState(refusal, finding, false, isReplacement, formerGroups, bootMarks);
+    return with(next -> next.isRepairable = false);
+  }
+
+  /**
+   * Whether the log must stay in place despite the {@link #refusal}, because peers have not yet
+   * shown that its groups have gone on without it.
+   */
+  public boolean needsProof() {
+    return fields.needsProof;
+  }
+
+  /** The same, stating {@link #needsProof}. */
+  public DirectoryState needingProof(boolean needsProof) {
+    return with(next -> next.needsProof = needsProof);
+  }
+
+  /**
+   * Whether a peer refused this directory before any group had bound it. It then founds a group
+   * only together with all other founders.
+   */
+  public boolean wasRefused() {
+    return fields.wasRefused;
+  }
+
+  /** The same, but it {@link #wasRefused}. */
+  public DirectoryState onceRefused() {
+    return with(next -> next.wasRefused = true);
+  }
+
+  /** The groups whose replica here comes from a second, accidental founding, and must not serve. */
+  public SortedSet<Long> supersededGroups() {
+    return Collections.unmodifiableSortedSet(fields.supersededGroups);
+  }
+
+  /** The same with exactly these {@link #supersededGroups}. */
+  public DirectoryState superseded(Collection<Long> groups) {
+    return with(
+        next -> {
+          next.supersededGroups.clear();
+          next.supersededGroups.addAll(groups);
+        });
   }
 
   /** Whether the member had another directory before this one. */
   public boolean isReplacement() {
-    return isReplacement;
+    return fields.isReplacement;
   }
 
   /** The groups in which an earlier directory may have voted, as far as they are known. */
   public SortedSet<Long> formerGroups() {
-    return Collections.unmodifiableSortedSet(formerGroups);
+    return Collections.unmodifiableSortedSet(fields.formerGroups);
   }
 
   /** The {@linkplain LogIdentity#bootMark marks} of the latest starts, by boot epoch. */
   public SortedMap<Long, Long> bootMarks() {
-    return Collections.unmodifiableSortedMap(bootMarks);
+    return Collections.unmodifiableSortedMap(fields.bootMarks);
   }
 
   /** The same with this {@link #refusal} and {@link #finding}. */
   public DirectoryState refused(HandshakeRefusal reason, String found) {
-    return new DirectoryState(reason, found, isRepairable, isReplacement, formerGroups, bootMarks);
+    return with(
+        next -> {
+          next.refusal = reason;
+          next.finding = found;
+        });
   }
 
   /** The same as a replacement, with these {@link #formerGroups} added. */
   public DirectoryState replacing(Collection<Long> groups) {
-    TreeSet<Long> all = new TreeSet<>(formerGroups);
-    all.addAll(groups);
-    return new DirectoryState(refusal, finding, isRepairable, true, all, bootMarks);
+    return with(
+        next -> {
+          next.isReplacement = true;
+          next.formerGroups.addAll(groups);
+        });
   }
 
   /** The same with these {@link #bootMarks} added, and the oldest dropped beyond the limit. */
   public DirectoryState started(Map<Long, Long> marks) {
-    TreeMap<Long, Long> all = new TreeMap<>(bootMarks);
-    all.putAll(marks);
-    while (all.size() > MAX_BOOT_MARKS) {
-      all.pollFirstEntry();
-    }
-    return new DirectoryState(refusal, finding, isRepairable, isReplacement, formerGroups, all);
+    return with(
+        next -> {
+          next.bootMarks.putAll(marks);
+          while (next.bootMarks.size() > MAX_BOOT_MARKS) {
+            next.bootMarks.pollFirstEntry();
+          }
+        });
   }
 
   /**

@@ -192,6 +192,7 @@ public interface Transport extends AutoCloseable {
    *     carries the value unchanged; a peer of a release that sends none has level 0
    * @param isReplacement see {@link Listener#isReplacement}
    * @param lineage see {@link Listener#lineage}
+   * @param stage how far the peer's current run has come
    */
   record Handshake(
       long clusterId,
@@ -202,7 +203,25 @@ public interface Transport extends AutoCloseable {
       String address,
       int featureLevel,
       boolean isReplacement,
-      List<Long> lineage) {
+      List<Long> lineage,
+      Stage stage) {
+
+    /** How far one run of a member has come. A transport carries the value unchanged. */
+    public enum Stage {
+      /** The peer's version or transport does not say. Its start counts as seen at once. */
+      UNKNOWN,
+      /** No peer has connected to it. It may be a copy that listens at another address. */
+      STARTED,
+      /** A peer has connected to it, but it has neither voted nor acknowledged. */
+      REACHED,
+      /** It has voted or acknowledged, so other copies of its directory are out of date. */
+      PARTICIPATING,
+      /**
+       * It knows that its directory is out of date, and only asks whether the log is still needed.
+       */
+      WITHDRAWN
+    }
+
     /**
      * The level of a peer whose transport does not carry it. Such a peer is accepted, but the
      * feature level cannot be raised while it is a member.
@@ -212,6 +231,30 @@ public interface Transport extends AutoCloseable {
     /** Copies the lineage. */
     public Handshake {
       lineage = List.copyOf(lineage);
+    }
+
+    /** A handshake with an {@linkplain Stage#UNKNOWN unknown} stage. */
+    public Handshake(
+        long clusterId,
+        MemberId from,
+        MemberId to,
+        long bootEpoch,
+        long bootMark,
+        String address,
+        int featureLevel,
+        boolean isReplacement,
+        List<Long> lineage) {
+      this(
+          clusterId,
+          from,
+          to,
+          bootEpoch,
+          bootMark,
+          address,
+          featureLevel,
+          isReplacement,
+          lineage,
+          Stage.UNKNOWN);
     }
 
     /** A handshake of a member's first directory, without a lineage. */
@@ -243,7 +286,19 @@ public interface Transport extends AutoCloseable {
           listener.addressOf(self.member().id()),
           listener.featureLevel(),
           listener.isReplacement(),
-          listener.lineage(to.id()));
+          listener.lineage(to.id()),
+          listener.stage());
+    }
+
+    /**
+     * Whether to refuse this handshake as {@link HandshakeRefusal#ALREADY_CONNECTED} while the
+     * connection that {@code connected} opened for the same member id is alive. A copy at another
+     * address must not displace its original. A restarted member does displace its own dead
+     * connection, as soon as a peer has reached it.
+     */
+    public boolean yieldsTo(Handshake connected) {
+      boolean isSameProcess = from.equals(connected.from) && bootMark == connected.bootMark;
+      return !isSameProcess && (stage == Stage.STARTED || stage == Stage.WITHDRAWN);
     }
 
     /** Whether the peer looks for this member, or for a directory that this one may replace. */
@@ -268,7 +323,9 @@ public interface Transport extends AutoCloseable {
      * The peer's directory has been opened more often than the peer knows of, or as often
      * elsewhere.
      */
-    OLDER_COPY
+    OLDER_COPY,
+    /** Another process with the peer's id is connected; see {@link Handshake#yieldsTo}. */
+    ALREADY_CONNECTED
   }
 
   /**
@@ -280,9 +337,22 @@ public interface Transport extends AutoCloseable {
    * @param seenBootMark the random number of that start; 0 if there is none
    * @param isReplaceable for {@link HandshakeRefusal#WRONG_INCARNATION}: whether the peer could
    *     return as a {@linkplain Listener#isReplacement replacement}
+   * @param isRecovered for {@link HandshakeRefusal#WRONG_CLUSTER}: whether an offline recovery made
+   *     the refusing member's cluster out of the peer's
    */
   record RefusedHandshake(
-      HandshakeRefusal reason, long seenBootEpoch, long seenBootMark, boolean isReplaceable) {
+      HandshakeRefusal reason,
+      long seenBootEpoch,
+      long seenBootMark,
+      boolean isReplaceable,
+      boolean isRecovered) {
+
+    /** A refusal that reports no offline recovery. */
+    public RefusedHandshake(
+        HandshakeRefusal reason, long seenBootEpoch, long seenBootMark, boolean isReplaceable) {
+      this(reason, seenBootEpoch, seenBootMark, isReplaceable, false);
+    }
+
     /** A refusal that offers no replacement. */
     public RefusedHandshake(HandshakeRefusal reason, long seenBootEpoch, long seenBootMark) {
       this(reason, seenBootEpoch, seenBootMark, false);
@@ -352,6 +422,16 @@ public interface Transport extends AutoCloseable {
      */
     default List<Long> lineage(long peer) {
       return List.of();
+    }
+
+    /** How far this run has come; sent in its handshakes. */
+    default Handshake.Stage stage() {
+      return Handshake.Stage.UNKNOWN;
+    }
+
+    /** The refusal for a peer of this other cluster. */
+    default RefusedHandshake refusalOfCluster(long clusterId) {
+      return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
     }
 
     /**

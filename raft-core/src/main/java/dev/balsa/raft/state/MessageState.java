@@ -10,6 +10,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -22,6 +23,7 @@ import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 
 /** Tells what a message of one type says beyond its type, route and term. */
 interface MessageState {
@@ -153,6 +155,20 @@ interface MessageState {
             Replacement replacement = (Replacement) message;
             sink.put(replacement.kind());
             sink.put(replacement.replaces());
+          };
+      case START_NOTICE ->
+          (message, sink) -> {
+            StartNotice notice = (StartNotice) message;
+            sink.put(notice.bootEpoch());
+            sink.put(notice.bootMark());
+          };
+      case LOG_CHECK ->
+          (message, sink) -> {
+            LogCheck check = (LogCheck) message;
+            sink.put(check.kind());
+            sink.put(check.entry());
+            sink.put(check.checksum());
+            sink.put(check.commit());
           };
       case HOST_HEARTBEAT ->
           (message, sink) -> {

@@ -5,6 +5,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
@@ -126,6 +127,13 @@ public abstract class StateSink {
   public final void put(Route route) {
     put(route.from());
     put(route.to());
+    put(route.founding());
+    put(route.isFounded());
+  }
+
+  public final void put(Founding founding) {
+    put(founding.id());
+    put(founding.index());
   }
 
   public final void put(IdSet ids) {
@@ -151,6 +159,7 @@ public abstract class StateSink {
     put(membership.learnersNext());
     put(membership.autoLeave());
     put(membership.featureLevel());
+    put(membership.founding());
   }
 
   public final void put(SnapshotMetadata snapshot) {

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -25,6 +26,7 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -188,6 +190,8 @@ class ForgedMessagesTest {
               route, term, List.of(), dice.chance(50) ? snapshot(dice, status) : null);
       case SLEEP -> new Sleep(route, term, Sleep.Kind.OFFER, number(dice, 1), 1, 0, 0);
       case REPLACEMENT -> new Replacement(route, term, Replacement.Kind.REQUEST, 0);
+      case START_NOTICE -> new StartNotice(route, 1, 1);
+      case LOG_CHECK -> new LogCheck(route, term, LogCheck.Kind.QUERY, EntryId.ZERO, 0, 0);
       case HOST_HEARTBEAT -> new HostHeartbeat(route, 1, 0, 1, 0, List.of(), true);
       case PROPOSE_RESPONSE ->
           new ProposeResponse(

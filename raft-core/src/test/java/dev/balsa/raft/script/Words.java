@@ -116,6 +116,8 @@ final class Words {
       case SLEEP,
           REPLACEMENT,
           HOST_HEARTBEAT,
+          START_NOTICE,
+          LOG_CHECK,
           REPAIR_REQUEST,
           REPAIR_RESPONSE,
           CHANGE_MEMBERSHIP,

@@ -129,7 +129,8 @@ final class LogReplacement {
   /** Null if the log may be used, or cannot be repaired; the host then reports why. */
   private @Nullable StateFile planIfRefused(Wal wal) throws IOException {
     DirectoryState state = wal.directoryState();
-    if (state.refusal() == null || !state.isRepairable()) {
+    // A readable log may hold the last copy of a write, until peers have shown otherwise.
+    if (state.refusal() == null || !state.isRepairable() || state.needsProof()) {
       return null;
     }
     Map<Long, Membership> groups = new TreeMap<>();
@@ -194,7 +195,7 @@ final class LogReplacement {
       throw e;
     }
     LOG.warn(
-        "{}: incarnation {} replaces {}, whose files are kept as {}*; delete them after the repair",
+        "{}: incarnation {} replaces {}, whose files are kept as {}*; delete them only when this member is a voter again and the cluster serves your data",
         config.directory(),
         wal.identity().member(),
         plan.member(),

@@ -172,12 +172,16 @@ final class Acceptor extends ByteToMessageDecoder {
       return RefusedHandshake.of(HandshakeRefusal.NO_COMMON_VERSION);
     }
     if (handshake.clusterId() != wiring.self().clusterId()) {
-      return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
+      return wiring.listener().refusalOfCluster(handshake.clusterId());
     }
     if (!handshake.isFor(wiring.self().member(), wiring.listener())) {
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
     }
-    return wiring.listener().onHandshake(handshake);
+    // The listener first: it may know that this directory is an older copy, which says more.
+    RefusedHandshake refused = wiring.listener().onHandshake(handshake);
+    return refused == null && incoming.isTaken(handshake)
+        ? RefusedHandshake.of(HandshakeRefusal.ALREADY_CONNECTED)
+        : refused;
   }
 
   /**

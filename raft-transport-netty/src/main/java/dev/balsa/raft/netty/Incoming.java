@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import dev.balsa.raft.spi.Transport.Handshake;
 import io.netty.channel.Channel;
 import io.netty.util.concurrent.Future;
 import java.util.ArrayList;
@@ -84,6 +85,12 @@ final class Incoming {
   synchronized boolean lacksCalls(long peer) {
     IncomingMessages connection = byPeer.get(peer);
     return connection != null && connection.featureLevel() == 0;
+  }
+
+  /** Whether another process of this peer is connected, and keeps its connection. */
+  synchronized boolean isTaken(Handshake handshake) {
+    IncomingMessages connection = byPeer.get(handshake.from().id());
+    return connection != null && handshake.yieldsTo(connection.handshake());
   }
 
   synchronized void handshakeDone(Channel channel) {

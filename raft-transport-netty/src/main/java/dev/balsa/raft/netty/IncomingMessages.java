@@ -44,6 +44,10 @@ final class IncomingMessages extends ChannelInboundHandlerAdapter {
     return channel;
   }
 
+  Handshake handshake() {
+    return peer;
+  }
+
   int featureLevel() {
     return peer.featureLevel();
   }

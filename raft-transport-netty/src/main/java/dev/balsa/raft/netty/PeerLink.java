@@ -326,7 +326,8 @@ final class PeerLink {
                   reason,
                   reply.getSeenBootEpoch(),
                   reply.getSeenBootMark(),
-                  reply.getReplaceable()));
+                  reply.getReplaceable(),
+                  reply.getRecovered()));
     }
   }
 

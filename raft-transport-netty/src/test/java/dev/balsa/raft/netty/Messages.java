@@ -10,6 +10,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -23,10 +24,12 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -60,7 +63,7 @@ final class Messages {
   }
 
   private Message message(MessageType type) {
-    Route route = new Route(memberId(), memberId());
+    Route route = new Route(memberId(), memberId(), founding(), flag());
     long term = anyLong();
     return switch (type) {
       case REQUEST_VOTE -> new RequestVote(route, term, flag(), id(), id(), flag());
@@ -105,6 +108,15 @@ final class Messages {
               anyLong());
       case REPLACEMENT ->
           new Replacement(route, term, Replacement.Kind.values()[random.nextInt(4)], anyLong());
+      case START_NOTICE -> new StartNotice(route, anyLong(), anyLong());
+      case LOG_CHECK ->
+          new LogCheck(
+              route,
+              term,
+              LogCheck.Kind.values()[random.nextInt(4)],
+              id(),
+              random.nextInt(),
+              anyLong());
       case HOST_HEARTBEAT ->
           new HostHeartbeat(
               route,
@@ -115,6 +127,10 @@ final class Messages {
               flag() ? List.of() : List.of(anyLong(), anyLong()),
               flag());
     };
+  }
+
+  private Founding founding() {
+    return flag() ? Founding.NONE : new Founding(anyLong() | 1, anyLong() >>> 1 | 1);
   }
 
   private AppendEntries append(Route route, long term) {
@@ -147,7 +163,8 @@ final class Messages {
     }
     EntryId last = id();
     EntryId configured = new EntryId(anyLong() >>> 1, flag() ? last.index() : last.index() / 2);
-    return new SnapshotMetadata(last, Membership.bootstrap(members).at(configured));
+    return new SnapshotMetadata(
+        last, Membership.bootstrap(members).at(configured).withFounding(founding()));
   }
 
   private MembershipChange change() {

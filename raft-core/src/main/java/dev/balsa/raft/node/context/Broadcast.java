@@ -35,6 +35,9 @@ public final class Broadcast {
 
     /** All groups together have passed {@code snapshotEveryBytes}. */
     void onBudgetExceeded();
+
+    /** The {@link OwnDirectory} has another state, or has failed to store it. */
+    void onDirectoryChanged();
   }
 
   private record Subscriber(Mailbox mailbox, Receiver receiver) {}

@@ -78,6 +78,9 @@ public final class HostContext {
   /** The parent of the durable state machines' directories; null if none was given. */
   public final @Nullable Path machineRoot;
 
+  /** Whether the first election of a group needs the votes of all its founders. */
+  public final boolean requiresAllFounders;
+
   public final TransferRate checkpointRate;
   public final TransferSpace checkpointSpace = new TransferSpace();
 
@@ -87,7 +90,7 @@ public final class HostContext {
       Transport transport,
       NodeOptions options,
       NodeListener listener) {
-    this(clock, storage, transport, options, listener, null);
+    this(clock, storage, transport, options, listener, null, false);
   }
 
   public HostContext(
@@ -96,7 +99,9 @@ public final class HostContext {
       Transport transport,
       NodeOptions options,
       NodeListener listener,
-      @Nullable Path machineRoot) {
+      @Nullable Path machineRoot,
+      boolean requiresAllFounders) {
+    this.requiresAllFounders = requiresAllFounders;
     this.machineRoot = machineRoot;
     this.checkpointRate = new TransferRate(clock, options);
     this.clock = clock;
@@ -108,7 +113,7 @@ public final class HostContext {
     this.applies = applyPool == null ? new Mailbox() : applyPool.newMailbox();
     this.afterApplies = applyPool == null ? applies : applyPool.barriers();
     this.identity = storage.identity();
-    this.directory = new OwnDirectory(storage, options.repair(), fetches);
+    this.directory = new OwnDirectory(storage, options.repair(), fetches, loops);
     this.gate = new RequestGate(options.inboxCapacity(), options.inboxBytes());
     this.indexReads = new RequestGate(options.inboxCapacity(), 0);
     this.localReads = new RequestGate(options.inboxCapacity(), 0);

@@ -6,6 +6,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.NullMarked;
@@ -33,6 +34,9 @@ public final class HostState {
 
   /** Groups come and go at run time, so the host does not stop when its last one fails. */
   public volatile boolean outlivesGroups;
+
+  /** Whether the log has said that a group runs below the newest feature level. */
+  public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
 
   /** How many groups run and have not failed. */
   public final AtomicInteger healthyGroups = new AtomicInteger();

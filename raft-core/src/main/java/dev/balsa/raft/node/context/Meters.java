@@ -143,6 +143,12 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups that this host leads")
   public final Gauge leaders = new Gauge();
 
+  @Help(unit = "groups", text = "Groups that have met another founding of themselves")
+  public final Gauge foundingConflicts = new Gauge();
+
+  @Help(unit = "groups", text = "Running groups below the newest feature level")
+  public final Gauge groupsBelowFeatureLevel = new Gauge();
+
   @Help(unit = "groups", text = "Running groups that know no leader")
   public final Gauge groupsWithoutLeader = new Gauge();
 

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
@@ -46,9 +48,17 @@ public final class OwnDirectory {
   private final Set<Long> announced = ConcurrentHashMap.newKeySet();
   private final Mailbox worker;
   private final AtomicInteger suspensions = new AtomicInteger();
+  private final Map<Long, Long> databaseIndexes = new ConcurrentHashMap<>();
+  private final Broadcast loops;
   private volatile DirectoryState state;
 
-  OwnDirectory(LogEngine storage, boolean isRepairOn, Mailbox worker) {
+  /** Why the state could not be stored; null if it is durable. */
+  private volatile @Nullable IOException storeFailure;
+
+  private volatile Runnable proofSearch = () -> {};
+
+  OwnDirectory(LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops) {
+    this.loops = loops;
     this.worker = worker;
     this.storage = storage;
     this.isRepairOn = isRepairOn;
@@ -65,10 +75,66 @@ public final class OwnDirectory {
     return state;
   }
 
-  /** Whether messages may be taken: the directory has no finding, and none may be on its way. */
+  /** Whether messages may be taken: there is no finding, none on its way, and no unstored state. */
   public boolean isTrusted() {
     // In this order, because a suspension ends after its finding is set.
-    return suspensions.get() == 0 && state.refusal() == null;
+    return suspensions.get() == 0 && state.refusal() == null && storeFailure == null;
+  }
+
+  /** Whether this directory is known to be out of date, so that nothing may be served from it. */
+  public boolean hasFinding() {
+    return state.refusal() != null;
+  }
+
+  /** Whether {@link #retry} is to be called from time to time. */
+  public boolean isWaiting() {
+    return storeFailure != null || (state.needsProof() && mayRepair());
+  }
+
+  /** Names what asks the peers for the proof that a finding needs; run by the fetch worker. */
+  public void onProofNeeded(Runnable search) {
+    proofSearch = search;
+  }
+
+  /** Has the fetch worker store the state again, and ask for a missing proof. Does not wait. */
+  public void retry() {
+    worker.add(
+        Task.of(
+            () -> {
+              maybeStoreAgain();
+              if (state.needsProof() && mayRepair()) {
+                proofSearch.run();
+              }
+            }));
+  }
+
+  private synchronized void maybeStoreAgain() {
+    if (storeFailure != null) {
+      change(state);
+    }
+  }
+
+  /** Takes effect at once. If the disk is full, the member abstains until a retry succeeds. */
+  private void change(DirectoryState next) {
+    suspensions.incrementAndGet();
+    state = next;
+    try {
+      if (isStored) {
+        storage.store(next);
+      }
+      storeFailure = null;
+    } catch (IOException e) {
+      if (storeFailure == null) {
+        LOG.warn(
+            "member {} abstains until it can store the state of its directory; free disk space or correct the fault: {}",
+            storage.identity().member(),
+            e.toString());
+      }
+      storeFailure = e;
+    } finally {
+      suspensions.decrementAndGet();
+    }
+    loops.post(Broadcast.Receiver::onDirectoryChanged);
   }
 
   /**
@@ -120,45 +186,89 @@ public final class OwnDirectory {
     announced.add(group);
   }
 
-  /** Durably makes this directory a replacement in these groups. */
+  /** Durably makes this directory a replacement in these groups; a failure changes nothing. */
   public synchronized void replace(Collection<Long> groups) throws IOException {
-    if (!state.isReplacement() || !state.formerGroups().containsAll(groups)) {
-      List<Long> batch = new ArrayList<>(announced);
-      batch.forEach(announced::remove);
-      batch.addAll(groups);
-      DirectoryState next = state.replacing(batch);
+    if (!isReplacing(groups)) {
+      DirectoryState next = replacing(groups);
       storage.store(next);
       state = next;
     }
+  }
+
+  /** As {@link #replace}, but after a failure the member abstains until a retry succeeds. */
+  public synchronized void replaceOrAbstain(Collection<Long> groups) {
+    if (!isReplacing(groups)) {
+      change(replacing(groups));
+    }
+  }
+
+  private boolean isReplacing(Collection<Long> groups) {
+    return state.isReplacement() && state.formerGroups().containsAll(groups);
+  }
+
+  private DirectoryState replacing(Collection<Long> groups) {
+    List<Long> batch = new ArrayList<>(announced);
+    batch.forEach(announced::remove);
+    batch.addAll(groups);
+    return state.replacing(batch);
+  }
+
+  /** Stores that a peer has refused this directory before any group had bound it. */
+  public synchronized void onRefusedUnbound() {
+    if (!state.wasRefused()) {
+      change(state.onceRefused());
+    }
+  }
+
+  /** Stores whether the replica of this group comes from an accidental founding. */
+  public synchronized void setSuperseded(long group, boolean isSuperseded) {
+    Set<Long> groups = new TreeSet<>(state.supersededGroups());
+    if (isSuperseded ? groups.add(group) : groups.remove(group)) {
+      change(state.superseded(groups));
+    }
+  }
+
+  /** The database of this group has applied this index, which the log lacks. */
+  public void onDatabaseAhead(long group, long index) {
+    databaseIndexes.put(group, index);
+  }
+
+  /** The index given to {@link #onDatabaseAhead}; otherwise 0. */
+  public long databaseIndex(long group) {
+    return databaseIndexes.getOrDefault(group, 0L);
   }
 
   /**
    * Stores that this incarnation must never take part again.
    *
    * @param groups the last configuration of each group
-   * @return the exception to stop with
+   * @return the exception to stop with; null if the member goes on, serving nothing, until peers
+   *     have shown that its log is no longer needed
    */
-  public synchronized PeerRefusalException refuse(
+  public synchronized @Nullable PeerRefusalException refuse(
       HandshakeRefusal reason, String finding, Map<Long, Membership> groups) {
-    IOException failure = null;
     if (state.refusal() == null) {
-      state = state.refused(reason, finding);
-      try {
-        if (isStored) {
-          storage.store(state);
-        }
-      } catch (IOException e) {
-        failure = e;
-      }
+      change(state.refused(reason, finding).needingProof(true));
     }
-    PeerRefusalException refusal =
-        failure == null && mayRepair() && obstacle(groups) == null
-            ? new PeerRefusalException(reason, finding + "; " + RESTART, true)
-            : withoutRepair(reason, finding, groups);
-    if (failure != null) {
-      refusal.addSuppressed(failure);
+    return mayRepair() && obstacle(groups) == null ? null : withoutRepair(reason, finding, groups);
+  }
+
+  /**
+   * Stores that the next start may set the log aside.
+   *
+   * @return the exception to stop with; null if that could not be stored yet
+   */
+  public synchronized @Nullable PeerRefusalException onProof() {
+    HandshakeRefusal reason = Objects.requireNonNull(state.refusal());
+    DirectoryState proven = state.needingProof(false);
+    try {
+      storage.store(proven);
+    } catch (IOException e) {
+      LOG.debug("the proof cannot be stored yet", e);
+      return null;
     }
-    return refusal;
+    state = proven;
+    return new PeerRefusalException(reason, state.finding() + "; " + RESTART, true);
   }
 
   /** As {@link #refuse}, for an emptied directory that a peer would not accept as a replacement. */
@@ -166,13 +276,14 @@ public final class OwnDirectory {
     if (state.refusal() == null) {
       state = state.unrepairable();
     }
-    return refuse(HandshakeRefusal.WRONG_INCARNATION, finding, Map.of());
+    return Objects.requireNonNull(refuse(HandshakeRefusal.WRONG_INCARNATION, finding, Map.of()));
   }
 
-  /** The exception for a finding of an earlier run; null if there is none. */
+  /** The exception for a finding of an earlier run; null if there is none, or it awaits a proof. */
   public @Nullable PeerRefusalException storedRefusal(Map<Long, Membership> groups) {
     HandshakeRefusal reason = state.refusal();
-    return reason == null ? null : withoutRepair(reason, state.finding(), groups);
+    boolean awaitsProof = state.needsProof() && mayRepair() && obstacle(groups) == null;
+    return reason == null || awaitsProof ? null : withoutRepair(reason, state.finding(), groups);
   }
 
   /** Why repair cannot help a member with these configurations; null if it can. */
@@ -193,6 +304,11 @@ public final class OwnDirectory {
                   ? obstacle
                   : "that needs a writable log that was opened through LogDirectory.withRepair()");
     }
-    return new PeerRefusalException(reason, message);
+    PeerRefusalException refusal = new PeerRefusalException(reason, message);
+    IOException unstored = storeFailure;
+    if (unstored != null) {
+      refusal.addSuppressed(unstored);
+    }
+    return refusal;
   }
 }

@@ -82,7 +82,7 @@ public final class DurableMachine {
   private volatile boolean isOwned;
 
   private volatile boolean isClosed;
-  private boolean isAheadOfOwnLog;
+  private long indexAheadOfOwnLog;
 
   /**
    * Does not open the machine yet.
@@ -169,10 +169,11 @@ public final class DurableMachine {
   }
 
   /**
-   * Whether {@link #open} failed because the log has lost entries that the database has applied.
+   * The database's index if {@link #open} failed because the log has lost entries that the database
+   * has applied; otherwise 0.
    */
-  public boolean isAheadOfOwnLog() {
-    return isAheadOfOwnLog;
+  public long indexAheadOfOwnLog() {
+    return indexAheadOfOwnLog;
   }
 
   /** The entries that led to such a state are gone, and with them this member's promises. */
@@ -182,8 +183,9 @@ public final class DurableMachine {
           "group " + health.id() + ": open() returned " + index + "; return 0 for a new database");
     }
     if (index > lastIndex) {
-      isAheadOfOwnLog = binding.isRecorded() && !isImport;
-      if (!isAheadOfOwnLog && context.directory.state().formerGroups().contains(health.id())) {
+      indexAheadOfOwnLog = binding.isRecorded() && !isImport ? index : 0;
+      if (indexAheadOfOwnLog == 0
+          && context.directory.state().formerGroups().contains(health.id())) {
         throw new IllegalStateException(
             "the database of group "
                 + health.id()

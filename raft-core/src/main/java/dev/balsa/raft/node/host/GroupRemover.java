@@ -114,6 +114,7 @@ final class GroupRemover {
         context.snapshots,
         () -> {
           removeFiles(context, operation.group);
+          context.directory.setSuperseded(operation.group, false);
           LOG.info("member {}: group {} is deleted", context.identity.member(), operation.group);
           log.releaseSpace(() -> operation.succeed(null));
         });

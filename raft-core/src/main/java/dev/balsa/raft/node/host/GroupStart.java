@@ -175,6 +175,7 @@ public final class GroupStart {
       LongFunction<TraceSink> traces)
       throws IOException {
     LogIdentity identity = context.identity;
+    loop.peers().conflicts().requireNotSuperseded(id);
     // A replacement's log names its predecessor until the entry that binds it.
     boolean isFirstDirectory = !context.directory.state().isReplacement();
     if (isFirstDirectory) {
@@ -241,7 +242,8 @@ public final class GroupStart {
       Map<Long, Membership> groups = Map.of(id, membership);
       if (context.directory.mayRepair() && context.directory.obstacle(groups) == null) {
         // Also a replacement that has lost its record of being one.
-        throw context.directory.refuse(reason, finding, groups);
+        context.directory.refuse(reason, finding, groups);
+        return;
       }
       throw new PeerRefusalException(
           reason,

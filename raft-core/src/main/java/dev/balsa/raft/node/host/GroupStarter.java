@@ -188,6 +188,7 @@ final class GroupStarter {
     if (creation != null && creation.isReadmission()) {
       // The deletion may have failed to remove them.
       GroupRemover.removeFiles(context, operation.group);
+      context.directory.setSuperseded(operation.group, false);
     }
     Built<R> built = build(operation.group, machine, origin, found);
     GroupLoop<R> group = built.group;

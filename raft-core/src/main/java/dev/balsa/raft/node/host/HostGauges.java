@@ -6,6 +6,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.peers.GroupTable;
+import dev.balsa.raft.node.reconfig.FoundingLevel;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -20,6 +21,8 @@ final class HostGauges {
     meters.groups.readFrom(running(groups, group -> true));
     meters.leaders.readFrom(running(groups, group -> group.status().role() == RoleType.LEADER));
     meters.groupsWithoutLeader.readFrom(running(groups, group -> group.status().leader() == 0));
+    meters.groupsBelowFeatureLevel.readFrom(
+        running(groups, group -> FoundingLevel.isBehind(group.status())));
     meters.requestsPending.readFrom(context.gate::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
   }

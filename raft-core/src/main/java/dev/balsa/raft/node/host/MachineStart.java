@@ -11,7 +11,6 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.apply.ApplyWorker;
 import dev.balsa.raft.node.apply.GroupApplier;
@@ -58,6 +57,9 @@ final class MachineStart<R> {
 
   /** The database lacks entries that were compacted. */
   private boolean isLost;
+
+  /** The database does not fit the log. The group runs only to ask whether both are obsolete. */
+  private boolean isAhead;
 
   /** What is wrong with a snapshot that has to come from a peer; null if nothing is. */
   private @Nullable String snapshotProblem;
@@ -130,7 +132,7 @@ final class MachineStart<R> {
       Map<Long, Membership> groups = Map.of(health.id(), last);
       if (durable == null
           || !context.directory.mayRepair()
-          || !(durable.isAheadOfOwnLog() || isOfLaterIncarnation())
+          || !(durable.indexAheadOfOwnLog() > 0 || isOfLaterIncarnation())
           || context.directory.obstacle(groups) != null) {
         throw e;
       }
@@ -138,10 +140,10 @@ final class MachineStart<R> {
           "the database of group "
               + health.id()
               + " is ahead of the log, which has lost entries or is an older copy";
-      PeerRefusalException loss =
-          context.directory.refuse(HandshakeRefusal.OLDER_COPY, finding, groups);
-      context.state.fail("its data directory is out of date", loss);
-      throw loss;
+      context.directory.onDatabaseAhead(health.id(), durable.indexAheadOfOwnLog());
+      context.directory.refuse(HandshakeRefusal.OLDER_COPY, finding, groups);
+      isAhead = true;
+      return durable;
     }
   }
 
@@ -157,6 +159,10 @@ final class MachineStart<R> {
   long recover(RecoveredLog log) throws IOException {
     EntryId snapshot = log.snapshot().id();
     DurableMachine opened = openFor(log);
+    if (isAhead) {
+      applier.resumeAt(-1);
+      return snapshot.index();
+    }
     long stored = opened == null ? 0 : opened.storedIndex();
     if (context.options.repair() && stored < snapshot.index()) {
       // Verified first: a machine that has restored half a snapshot cannot replay the log.
@@ -252,6 +258,9 @@ final class MachineStart<R> {
 
   /** Has the core fetch a checkpoint in place of a database that is lost or too old. */
   void maybeRequestState(RawNode raw) throws IOException {
+    if (isAhead) {
+      raw.onStateLost();
+    }
     if (snapshotProblem != null) {
       requestSnapshot(raw, snapshotProblem);
     }

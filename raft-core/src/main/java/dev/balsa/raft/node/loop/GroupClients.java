@@ -143,7 +143,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     expect(read.deadline);
     if (group.isOut()) {
       endings.end(() -> read.refuse(stopped()));
-    } else if (read.isLocal && raw.isRestoring()) {
+    } else if (read.isLocal && (raw.isRestoring() || context.directory.hasFinding())) {
       Refusal refusal = new Refusal(Refusal.Reason.RESTORING, raw.status().leader());
       endings.end(() -> read.refuse(refusal));
     } else if (read.isLocal) {

@@ -29,6 +29,7 @@ import dev.balsa.raft.node.peers.GroupAccess;
 import dev.balsa.raft.node.peers.GroupSleep;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
+import dev.balsa.raft.node.reconfig.GroupFounding;
 import dev.balsa.raft.node.reconfig.GroupReplacement;
 import dev.balsa.raft.node.reconfig.SelfWatch;
 import dev.balsa.raft.node.repair.GroupRepair;
@@ -80,6 +81,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
   private final GroupReplacement replacement;
   private final GroupEventLog events;
   private final GroupAccess access;
+  private final GroupFounding founding;
   private final FoundingLevel foundingLevel;
   private final LeaderTerm leaderTerm;
   private final LeaderPlacement placement;
@@ -139,6 +141,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
     this.access = new GroupAccess(() -> status, context.options.checkQuorum());
     this.foundingLevel =
         new FoundingLevel(context, host.peers().reports(), raw, status, applier.durable() != null);
+    this.founding = new GroupFounding(context, host.peers(), raw, health.id());
     this.gates = new GroupGates(context, messageGate);
     this.firstElection = host.pacer().new Ticket(this, raw, clock);
     this.placement = new LeaderPlacement(context, this, raw, clients, host.balancer());
@@ -187,7 +190,8 @@ public final class GroupLoop<R> extends TickWheel.Timer
     if (!isStatusAsked) {
       isStatusAsked = true;
     }
-    return isOut() ? Statuses.stopped(status) : status;
+    return Statuses.withConflict(
+        isOut() ? Statuses.stopped(status) : status, host.peers().conflicts().of(id()));
   }
 
   /** The current configuration as of the last turn. For any thread. */
@@ -213,6 +217,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
   }
 
   /** Whether this member knows of its removal, also after a failure. For any thread. */
+  @Override
   public boolean isRemoved() {
     return self.isRemoved();
   }
@@ -245,6 +250,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
   void begun() {
     clock.start();
     events.onStarted();
+    host.peers().onStarted(id(), status.membership());
     touch();
     firstElection.start(sleep.isEnabled());
   }
@@ -318,6 +324,10 @@ public final class GroupLoop<R> extends TickWheel.Timer
       return;
     }
     Message message = taken.message;
+    if (raw.isOfOtherFounding(message)) {
+      onOtherFounding(message);
+      return;
+    }
     if (repair.onMessage(message)) {
       return;
     }
@@ -339,6 +349,21 @@ public final class GroupLoop<R> extends TickWheel.Timer
     events.onMessage(message);
     clients.onMessage(message);
     isStatusOld |= !(message instanceof Heartbeat || message instanceof HeartbeatResponse);
+  }
+
+  /** Only the core may see it: the other parts would take its terms and indexes for this log's. */
+  private void onOtherFounding(Message message) {
+    raw.stepNoCopy(message);
+    isStatusOld = true;
+    if (message.route().isFounded()) {
+      host.peers().conflicts().onMessage(this, message.route());
+    }
+  }
+
+  /** The directory has turned out to be out of date. */
+  void onFinding() {
+    sleep.onActivity();
+    touch();
   }
 
   @Override
@@ -473,6 +498,9 @@ public final class GroupLoop<R> extends TickWheel.Timer
   int begin() {
     isActive = false;
     catchUp();
+    if (!isOut()) {
+      founding.update();
+    }
     messages.run(MAX_PER_TURN);
     isStatusOld |= requests.drain(requestHandler, MAX_PER_TURN) > 0;
     if (!messages.isEmpty() || !requests.isEmpty()) {
@@ -494,6 +522,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
 
   private int takeReady() {
     ready = raw.readyNoCopy();
+    host.peers().ownRun().beforeSending(ready);
     if (ready.membership() != null) {
       host.peers().onMembership(id(), ready.membership());
     }
@@ -570,6 +599,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
     host.peers().onStatus(status);
     clients.onStatus(status);
     placement.onStatus(status);
+    foundingLevel.onStatus(status);
   }
 
   @Override

@@ -276,6 +276,13 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     tellGroups(group -> group.snapshots().onBudgetExceeded());
   }
 
+  @Override
+  public void onDirectoryChanged() {
+    if (context.directory.hasFinding()) {
+      tellGroups(GroupLoop::onFinding);
+    }
+  }
+
   /** The group takes part in this turn. */
   void activate(GroupLoop<?> group) {
     active.add(group);
@@ -313,6 +320,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   /** How many ticks may pass before the next that this loop has to be turned for. */
   private long idleTicks() {
     boolean isBusy = isFull || ending.isHandingOver() || !active.isEmpty() || !hostLinks.isEmpty();
+    isBusy |= context.directory.isWaiting();
     return isBusy || !departures.isEmpty() || !pacer.isIdle() ? 0 : wheel.idleTicks();
   }
 
@@ -350,6 +358,12 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     if (isFull && ticks % context.options.electionTicks() == 0) {
       log.lookForRoom();
       tellGroups(group -> group.snapshots().makeRoom());
+    }
+    boolean isFirstLoop = completions.equals(context.control);
+    if (isFirstLoop
+        && context.directory.isWaiting()
+        && ticks % Math.max(1, context.options.electionTicks() / 4) == 0) {
+      context.directory.retry();
     }
     peers.onTick(now);
     hostLinks.onTick(ticks);

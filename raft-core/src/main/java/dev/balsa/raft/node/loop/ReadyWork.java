@@ -94,11 +94,11 @@ final class ReadyWork<R> {
       tell(now);
       settle(now);
     }
+    apply(now);
     if (clients.canFlush()) {
       // Refused, or free to try again: in the next turn.
       group.touch();
     }
-    apply(now);
     coldReads.fetch(now.fetches());
     if (now.snapshotFetch() != null) {
       snapshots.fetch(now.snapshotFetch());
@@ -138,8 +138,25 @@ final class ReadyWork<R> {
             MemberId.text(violation.from()),
             violation.detail());
       }
+      if (violation.kind() == PeerViolation.Kind.TRUNCATES_COMMITTED) {
+        failForConflict(violation);
+      }
       LOG.debug("group {}: dropped a message: {}", group.id(), violation);
     }
+  }
+
+  /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
+  private void failForConflict(PeerViolation violation) {
+    group
+        .health()
+        .fail(
+            "the leader contradicts a committed entry",
+            new IllegalStateException(
+                "leader "
+                    + MemberId.text(violation.from())
+                    + " has other entries than those committed here ("
+                    + violation.detail()
+                    + "), so a quorum has lost writes or was restored from a backup. This directory is unchanged and may hold their only copy: keep it, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"));
   }
 
   /** Answers come before the entries that they name, so that these find who waits for them. */

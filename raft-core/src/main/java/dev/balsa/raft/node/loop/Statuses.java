@@ -20,13 +20,27 @@ final class Statuses {
             status.leader(),
             status.transferee(),
             status.progress(),
-            failures);
+            failures,
+            "");
+  }
+
+  static Status withConflict(Status status, String conflict) {
+    return conflict.isEmpty()
+        ? status
+        : copy(
+            status,
+            status.role(),
+            status.leader(),
+            status.transferee(),
+            status.progress(),
+            status.snapshotFailures(),
+            conflict);
   }
 
   /** A member that has stopped or failed does not lead, and no longer knows who does. */
   static Status stopped(Status status) {
     RoleType role = RoleType.FOLLOWER;
-    return copy(status, role, 0, 0, List.of(), status.snapshotFailures());
+    return copy(status, role, 0, 0, List.of(), status.snapshotFailures(), "");
   }
 
   private static Status copy(
@@ -35,7 +49,8 @@ final class Statuses {
       long leader,
       long transferee,
       List<Status.PeerProgress> progress,
-      int snapshotFailures) {
+      int snapshotFailures,
+      String conflict) {
     return new Status(
         status.self(),
         status.group(),
@@ -52,6 +67,7 @@ final class Statuses {
         transferee,
         status.membership(),
         progress,
-        snapshotFailures);
+        snapshotFailures,
+        conflict);
   }
 }

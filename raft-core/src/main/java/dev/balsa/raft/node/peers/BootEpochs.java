@@ -56,4 +56,10 @@ final class BootEpochs {
     }
     return highest;
   }
+
+  /** What {@link #highest} would return, without taking note of the start. */
+  synchronized Start compare(MemberId from, Start start, List<Long> lineage) {
+    Start known = seen.get(from);
+    return known == null || start.follows(known, lineage) ? start : known;
+  }
 }

@@ -3,6 +3,8 @@ package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.ReadIndex;
+import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -36,7 +38,17 @@ public final class GroupAccess {
     Status status = statuses.get();
     // A read index is state of the group, and no lagging node needs to give it to catch up.
     return isKnown(status, message.from())
-        || (!(message instanceof ReadIndex) && !isCurrent(status));
+        || (!(message instanceof ReadIndex) && !isCurrent(status))
+        || mayBeOtherFounding(status, message);
+  }
+
+  /** The core acts on no such message, but answers it so that both sides learn of the conflict. */
+  private static boolean mayBeOtherFounding(Status status, Message message) {
+    Founding own = status.membership().founding();
+    boolean isEmptyCandidate = message instanceof RequestVote vote && vote.lastLog().index() == 0;
+    return own.isCommittedAt(status.hardState().commit())
+        && (isEmptyCandidate
+            || (message.route().isFounded() && !message.route().founding().equals(own)));
   }
 
   /** Whether the group would listen to this peer now. */

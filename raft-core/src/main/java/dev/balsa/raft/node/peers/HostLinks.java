@@ -76,7 +76,7 @@ public final class HostLinks {
 
   /** Queues a message for another member of the group; the caller flushes the transport. */
   void send(Status status, long peer, Sleep.Kind kind) {
-    Route route = new Route(status.self(), status.membership().member(peer).memberId());
+    Route route = Route.of(status, status.membership().member(peer).memberId());
     long term = status.hardState().term();
     long bootEpoch = context.identity.bootEpoch();
     context.transport.send(

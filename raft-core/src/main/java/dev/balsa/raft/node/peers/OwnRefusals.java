@@ -9,7 +9,6 @@ import dev.balsa.raft.node.peers.BootEpochs.Start;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -97,10 +96,17 @@ final class OwnRefusals {
   /** Whether such a refusal may show that this directory has lost state. For any thread. */
   boolean mayBeFinding(HandshakeRefusal reason) {
     return reason == HandshakeRefusal.OLDER_COPY
-        || (reason == HandshakeRefusal.WRONG_INCARNATION && !belongs());
+        || (reason == HandshakeRefusal.WRONG_INCARNATION && !belongs())
+        || (reason == HandshakeRefusal.WRONG_CLUSTER
+            && !belongs()
+            && !context.directory.state().wasRefused());
   }
 
   void onRefused(long peer, RefusedHandshake refused) {
+    if (refused.reason() == HandshakeRefusal.WRONG_INCARNATION
+        || refused.reason() == HandshakeRefusal.WRONG_CLUSTER) {
+      onEarlierFounding(peer, refused);
+    }
     PeerRefusalException end =
         switch (refused.reason()) {
           case OLDER_COPY ->
@@ -115,7 +121,14 @@ final class OwnRefusals {
                   !belongs() && !hasCompany && !isOnlyVoter(),
                   "it belongs to another cluster than "
                       + Long.toHexString(context.identity.clusterId())
-                      + "; give this member the directory and the addresses of one cluster");
+                      + "; give this member the directory and the addresses of one cluster"
+                      + (belongs() ? "" : ". It founds a group only when all founders accept it"));
+          case ALREADY_CONNECTED ->
+              stopOrLog(
+                  peer,
+                  refused.reason(),
+                  false,
+                  "another process with this member's id is connected to it. If this is a copy of a data directory, stop it; to test a backup, isolate it or run 'wal force-membership' first");
           case NOT_FOR_ME ->
               stopOrLog(
                   peer,
@@ -137,6 +150,26 @@ final class OwnRefusals {
         };
     if (end != null) {
       context.state.fail("refused by member " + MemberId.text(peer), end);
+    }
+  }
+
+  /** The peer may hold a founding that this directory knows nothing of. */
+  private void onEarlierFounding(long peer, RefusedHandshake refused) {
+    if (!belongs()) {
+      // Emptied founders would otherwise elect each other at a start at which the peer is down.
+      context.directory.onRefusedUnbound();
+    }
+    // Any other cluster may only be a founder that was given a wrong token.
+    boolean isCertain =
+        refused.reason() == HandshakeRefusal.WRONG_INCARNATION || refused.isRecovered();
+    for (PeerGroup group : groups.all()) {
+      Membership membership = group.membership();
+      if (isCertain
+          && membership.isVoter(peer)
+          && (refused.isRecovered() || membership.binds(self))
+          && FoundingConflicts.isAccident(group, peer)) {
+        peers.conflicts().supersede(group, peer);
+      }
     }
   }
 
@@ -186,10 +219,11 @@ final class OwnRefusals {
             + MemberId.text(self.id())
             + " belongs to another data directory than this one, which was emptied or replaced";
     boolean isBound = groups.all().stream().anyMatch(group -> group.membership().binds(self));
+    // Only the groups' messages can show whether the peer lags, this directory was replaced, or a
+    // group was founded twice.
+    isDisputed |= isBound;
     if (context.directory.mayRepair() && isReplaceable) {
       if (isBound) {
-        // Only a leader's messages can show whether the peer lags or this directory was replaced.
-        isDisputed = true;
         stopOrLog(peer, reason, false, DISPUTE);
       }
       return replace(finding, isBound);
@@ -228,20 +262,10 @@ final class OwnRefusals {
       return context.directory.refuse(
           HandshakeRefusal.WRONG_INCARNATION, finding, groups.memberships());
     }
-    try {
-      if (!empty.isEmpty()) {
-        context.directory.replace(empty);
-      }
-      return null;
-    } catch (IOException e) {
-      PeerRefusalException failure =
-          new PeerRefusalException(
-              HandshakeRefusal.WRONG_INCARNATION,
-              finding
-                  + ", and that could not be stored; correct the disk's fault and start the member again");
-      failure.addSuppressed(e);
-      return failure;
+    if (!empty.isEmpty()) {
+      context.directory.replaceOrAbstain(empty);
     }
+    return null;
   }
 
   private boolean isFounder(Membership membership) {

@@ -104,6 +104,8 @@ public final class PeerDirectory {
   private final Map<Long, Integer> led = new ConcurrentHashMap<>();
 
   private final PeerReports reports = new PeerReports();
+  private final OwnRun ownRun;
+  private final FoundingConflicts conflicts;
   private final Strangers strangers;
   private final long electionNanos;
 
@@ -130,6 +132,8 @@ public final class PeerDirectory {
 
   public PeerDirectory(HostContext context, GroupTable<?> running) {
     this.running = running;
+    this.ownRun = new OwnRun(context, reports);
+    this.conflicts = new FoundingConflicts(context);
     this.context = context;
     this.retryAtNanos = context.clock.nanoTime();
     this.electionNanos = context.options.electionTicks() * context.options.tick().toNanos();
@@ -139,6 +143,16 @@ public final class PeerDirectory {
   /** What the peers said in their handshakes. For any thread. */
   public PeerReports reports() {
     return reports;
+  }
+
+  /** For any thread. */
+  public OwnRun ownRun() {
+    return ownRun;
+  }
+
+  /** For any thread. */
+  public FoundingConflicts conflicts() {
+    return conflicts;
   }
 
   /** Whether this peer is known to support that feature level. For any thread. */
@@ -157,7 +171,7 @@ public final class PeerDirectory {
   }
 
   /** Whether this member's id is bound to this directory. For any thread. */
-  boolean isSelfBound() {
+  public boolean isSelfBound() {
     MemberId self = context.identity.member();
     Binding binding = bound.get(self.id());
     return binding != null && binding.incarnation() == self.incarnation();
@@ -202,6 +216,25 @@ public final class PeerDirectory {
           onMembership(group, former);
         }
         former = MembershipCodec.decode(entry.id(), entry.data());
+      }
+    }
+  }
+
+  /**
+   * A group starts with this configuration. A peer that connected earlier was accepted without it,
+   * so one with another directory than it binds has to repeat its handshake.
+   */
+  public synchronized void onStarted(long group, Membership membership) {
+    List<Member> unchecked =
+        membership.members().stream().filter(each -> reports.contradicts(each.memberId())).toList();
+    if (!unchecked.isEmpty()) {
+      onMembership(group, membership);
+    }
+    for (Member member : unchecked) {
+      Peer peer = peers.get(member.id());
+      if (!peer.dialed.isEmpty()) {
+        context.transport.removePeer(member.id());
+        connect(member.id(), peer, peer.dialed);
       }
     }
   }
@@ -448,6 +481,7 @@ public final class PeerDirectory {
 
   /** This group has left the host: releases the peers that it held. */
   public synchronized void forget(long group) {
+    conflicts.forget(group);
     Group known = groups.remove(group);
     if (known == null) {
       return;

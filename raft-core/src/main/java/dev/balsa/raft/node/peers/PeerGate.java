@@ -2,7 +2,9 @@
 package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.message.HostHeartbeat;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -16,13 +18,17 @@ import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.spi.Transport.Handshake.Stage;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,12 +65,25 @@ public final class PeerGate implements Transport.Listener {
   /** The last peer that was refused as a non-member; it dials again every second. */
   private final AtomicLong lastNonMember = new AtomicLong();
 
+  private final Set<Long> formerClusterIds;
+  private volatile BiConsumer<Long, LogCheck> logChecks = (group, check) -> {};
+
   public PeerGate(HostContext context, PeerDirectory peers, GroupTable<?> groups) {
+    try {
+      this.formerClusterIds = context.storage.formerClusterIds();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     this.peers = peers;
     this.groups = groups;
     this.context = context;
     this.ownRefusals = new OwnRefusals(context, peers, groups);
     this.refusalLog = new RefusalLog(context.clock);
+  }
+
+  /** Names who receives each {@link LogCheck}, also for groups that do not run. */
+  public void onLogCheck(BiConsumer<Long, LogCheck> receiver) {
+    logChecks = receiver;
   }
 
   /** The gate through which one group's messages come. */
@@ -80,19 +99,33 @@ public final class PeerGate implements Transport.Listener {
       onHostHeartbeat(beat);
       return;
     }
+    if (message instanceof StartNotice notice) {
+      bootEpochs.highest(
+          notice.route().from(), new Start(notice.bootEpoch(), notice.bootMark()), List.of());
+      return;
+    }
+    if (message instanceof LogCheck check) {
+      maybeAnswerStranger(message);
+      logChecks.accept(group, check);
+      return;
+    }
     PeerGroup at = groups.find(group);
     // A directory with a finding must promise nothing in the time until the host stops.
     if (at == null || !context.directory.isTrusted()) {
       return;
     }
-    if (peers.isStranger(message.from())) {
-      context.control.add(Task.of(() -> peers.onStranger(message.from())));
-    }
+    maybeAnswerStranger(message);
     if (!at.access().admits(message)) {
       return;
     }
     if (!at.offer(message)) {
       context.metrics.messagesDropped.incrementAndGet();
+    }
+  }
+
+  private void maybeAnswerStranger(Message message) {
+    if (peers.isStranger(message.from())) {
+      context.control.add(Task.of(() -> peers.onStranger(message.from())));
     }
   }
 
@@ -176,7 +209,7 @@ public final class PeerGate implements Transport.Listener {
           from,
           Long.toHexString(handshake.clusterId()),
           Long.toHexString(context.identity.clusterId()));
-      return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
+      return refusalOfCluster(handshake.clusterId());
     }
     if (!handshake.isFor(self, this)) {
       refusalLog.warn(
@@ -186,39 +219,14 @@ public final class PeerGate implements Transport.Listener {
           self);
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
     }
-    PeerDirectory.Binding bound = peers.bindingOf(from.id());
-    // A replacement knows what it has lost, and each group's core ignores it until it is bound.
-    if (bound != null && bound.incarnation() != from.incarnation() && !handshake.isReplacement()) {
-      boolean isReplaceable = bound.featureLevel() >= 1;
-      // An emptied directory under an old id has forgotten its votes and what it acknowledged.
-      refusalLog.warn(
-          "refused member {}: its id belongs to the data directory {}; {}",
-          from,
-          Long.toHexString(bound.incarnation()),
-          isReplaceable
-              ? "it repairs itself if repair is on, else " + OwnRefusals.REMEDY
-              : OwnRefusals.REMEDY);
-      return new RefusedHandshake(HandshakeRefusal.WRONG_INCARNATION, 0, 0, isReplaceable);
+    peers.ownRun().onReached();
+    // A member that has withdrawn promises nothing, and must be able to ask for its proof.
+    RefusedHandshake outdated =
+        handshake.stage() == Stage.WITHDRAWN ? null : checkDirectory(handshake);
+    if (outdated != null) {
+      return outdated;
     }
-    Start start = new Start(handshake.bootEpoch(), handshake.bootMark());
-    Start seen = bootEpochs.highest(from, start, handshake.lineage());
-    if (start.epoch() > seen.epoch()) {
-      // It looks this start up in its own record, and then either returns with it or stops.
-      LOG.debug("member {} has yet to show that it descends from start {}", from, seen.epoch());
-      return new RefusedHandshake(HandshakeRefusal.OLDER_COPY, seen.epoch(), seen.mark());
-    }
-    if (start.isOutdatedBy(seen)) {
-      // An older copy of a directory has forgotten the votes and acknowledgements made since.
-      refusalLog.warn(
-          "refused member {}: its directory was started {} times, it has been here with start {};"
-              + " {} must not come back",
-          from,
-          seen.epoch(),
-          start.epoch(),
-          start.epoch() < seen.epoch() ? "an older copy" : "a copy that another one runs beside");
-      return new RefusedHandshake(HandshakeRefusal.OLDER_COPY, seen.epoch(), seen.mark());
-    }
-    peers.reports().record(from, handshake.featureLevel());
+    peers.reports().record(handshake);
     int required = requiredFeatureLevel(from.id());
     if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
       // It could not read what the group may have written since the level was raised.
@@ -237,7 +245,55 @@ public final class PeerGate implements Transport.Listener {
       return RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED);
     }
     ownRefusals.onCompany();
-    context.control.add(Task.of(() -> peers.onConnected(from.id(), handshake.address())));
+    context.control.add(
+        Task.of(
+            () -> {
+              peers.onConnected(from.id(), handshake.address());
+              peers.ownRun().onAccepted(from.id());
+            }));
+    return null;
+  }
+
+  /** Refuses a directory that lacks what its id has promised. */
+  private RefusedHandshake checkDirectory(Transport.Handshake handshake) {
+    MemberId from = handshake.from();
+    PeerDirectory.Binding bound = peers.bindingOf(from.id());
+    // A replacement knows what it has lost, and each group's core ignores it until it is bound.
+    if (bound != null && bound.incarnation() != from.incarnation() && !handshake.isReplacement()) {
+      boolean isReplaceable = bound.featureLevel() >= 1;
+      // An emptied directory under an old id has forgotten its votes and what it acknowledged.
+      refusalLog.warn(
+          "refused member {}: its id belongs to the data directory {}; {}",
+          from,
+          Long.toHexString(bound.incarnation()),
+          isReplaceable
+              ? "it repairs itself if repair is on, else " + OwnRefusals.REMEDY
+              : OwnRefusals.REMEDY);
+      return new RefusedHandshake(HandshakeRefusal.WRONG_INCARNATION, 0, 0, isReplaceable);
+    }
+    Start start = new Start(handshake.bootEpoch(), handshake.bootMark());
+    // A start that has promised nothing may be a copy's, which must not outdate its original.
+    boolean counts = handshake.stage() == Stage.PARTICIPATING || handshake.stage() == Stage.UNKNOWN;
+    Start seen =
+        counts
+            ? bootEpochs.highest(from, start, handshake.lineage())
+            : bootEpochs.compare(from, start, handshake.lineage());
+    if (start.epoch() > seen.epoch()) {
+      // It looks this start up in its own record, and then either returns with it or stops.
+      LOG.debug("member {} has yet to show that it descends from start {}", from, seen.epoch());
+      return new RefusedHandshake(HandshakeRefusal.OLDER_COPY, seen.epoch(), seen.mark());
+    }
+    if (start.isOutdatedBy(seen)) {
+      // An older copy of a directory has forgotten the votes and acknowledgements made since.
+      refusalLog.warn(
+          "refused member {}: its directory was started {} times, it has been here with start {};"
+              + " {} must not come back",
+          from,
+          seen.epoch(),
+          start.epoch(),
+          start.epoch() < seen.epoch() ? "an older copy" : "a copy that another one runs beside");
+      return new RefusedHandshake(HandshakeRefusal.OLDER_COPY, seen.epoch(), seen.mark());
+    }
     return null;
   }
 
@@ -262,7 +318,18 @@ public final class PeerGate implements Transport.Listener {
   public boolean mayBeReplacement() {
     // If its contacts are outdated, the leader's handshake is all that can name a peer to dial.
     // That peer's refusal then starts the repair; until then the core ignores its messages.
-    return isReplacement() || peers.mayNeedRepair();
+    return isReplacement() || peers.mayNeedRepair() || context.directory.hasFinding();
+  }
+
+  @Override
+  public Stage stage() {
+    return peers.ownRun().stage();
+  }
+
+  @Override
+  public RefusedHandshake refusalOfCluster(long clusterId) {
+    return new RefusedHandshake(
+        HandshakeRefusal.WRONG_CLUSTER, 0, 0, false, formerClusterIds.contains(clusterId));
   }
 
   @Override
@@ -270,7 +337,7 @@ public final class PeerGate implements Transport.Listener {
     return ownRefusals.lineage(peer);
   }
 
-  /** Stores that this directory has lost what it acknowledged. Waits for the disk. */
+  /** Stores that this directory has lost what it acknowledged; see {@code OwnDirectory.refuse}. */
   public PeerRefusalException onLoss(String finding) {
     return context.directory.refuse(HandshakeRefusal.OLDER_COPY, finding, groups.memberships());
   }

@@ -24,6 +24,11 @@ public interface PeerGroup extends GroupHandle {
   /** The configuration after the group's last iteration. */
   Membership membership();
 
+  /** Whether this member knows of its removal from the group. */
+  default boolean isRemoved() {
+    return false;
+  }
+
   /** Null unless the group's state machine is durable. */
   default @Nullable CheckpointServer checkpoints() {
     return null;

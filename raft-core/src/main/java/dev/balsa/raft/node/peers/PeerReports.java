@@ -4,6 +4,7 @@ package dev.balsa.raft.node.peers;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.Transport.Handshake;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
@@ -15,14 +16,22 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class PeerReports {
-  private record Report(long incarnation, int featureLevel) {}
+  private record Report(
+      long incarnation, int featureLevel, boolean isReplacement, boolean statesStage) {}
 
-  private static final Report NONE = new Report(0, Handshake.UNKNOWN_FEATURE_LEVEL);
+  private static final Report NONE = new Report(0, Handshake.UNKNOWN_FEATURE_LEVEL, false, false);
 
   private final Map<Long, Report> reports = new LinkedHashMap<>(16, 0.75f, true);
 
-  synchronized void record(MemberId peer, int featureLevel) {
-    reports.put(peer.id(), new Report(peer.incarnation(), featureLevel));
+  synchronized void record(Handshake handshake) {
+    MemberId peer = handshake.from();
+    reports.put(
+        peer.id(),
+        new Report(
+            peer.incarnation(),
+            handshake.featureLevel(),
+            handshake.isReplacement(),
+            handshake.stage() != Handshake.Stage.UNKNOWN));
     if (reports.size() > BootEpochs.MAX_REMEMBERED) {
       reports.remove(reports.keySet().iterator().next());
     }
@@ -36,5 +45,22 @@ public final class PeerReports {
   /** The highest level that the peer supports; negative if that is unknown. */
   public synchronized int featureLevel(long id) {
     return reports.getOrDefault(id, NONE).featureLevel;
+  }
+
+  /** Whether the peer can read a {@code StartNotice} and a {@code LogCheck}. */
+  public synchronized boolean statesStage(long id) {
+    return reports.getOrDefault(id, NONE).statesStage;
+  }
+
+  /**
+   * Whether this member's id has connected with another directory, which claims to be its first.
+   */
+  synchronized boolean contradicts(MemberId bound) {
+    Report report = reports.getOrDefault(bound.id(), NONE);
+    return !report.isReplacement && !bound.matches(new MemberId(bound.id(), report.incarnation));
+  }
+
+  synchronized List<Long> ids() {
+    return reports.keySet().stream().sorted().toList();
   }
 }

@@ -154,7 +154,7 @@ final class ChangeReceiver {
       @Nullable Membership membership,
       @Nullable Refusal refusal,
       @Nullable String unknown) {
-    Route back = new Route(context.identity.member(), message.route().from());
+    Route back = Route.of(raw.status(), message.route().from());
     return new ChangeMembershipResponse(
         back, message.term(), message.request(), membership, refusal, unknown);
   }

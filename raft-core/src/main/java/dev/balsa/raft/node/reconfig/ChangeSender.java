@@ -151,7 +151,7 @@ final class ChangeSender {
     }
     RequestId id =
         new RequestId(context.identity.bootEpoch(), context.changesSent.incrementAndGet());
-    Route route = new Route(status.self(), leader.memberId());
+    Route route = Route.of(status, leader.memberId());
     request.deadline = now + timeoutTicks;
     sent = new ChangeMembership(route, status.hardState().term(), id, request.change);
     send(sent, now);

@@ -8,7 +8,10 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.peers.PeerReports;
+import dev.balsa.raft.node.sched.HostLogger;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts a new cluster at the highest feature level that all its founders support.
@@ -17,6 +20,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class FoundingLevel {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final String LEVEL_ONE_ADDS =
+      "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, and log compaction for durable state machines";
+
   private final HostContext context;
   private final PeerReports reports;
   private final RawNode raw;
@@ -35,7 +42,10 @@ public final class FoundingLevel {
     boolean isNew =
         atStart.last().index() == atStart.snapshotIndex()
             && first.members().stream().allMatch(member -> member.memberId().incarnation() == 0);
-    this.isFounding = !first.members().isEmpty() && (isNew || isDurable);
+    // An upgraded group gets no founding id at level 0, so one that has it was founded by this
+    // version.
+    this.isFounding =
+        !first.members().isEmpty() && (isNew || isDurable || !first.founding().isNone());
   }
 
   /** To be called in each iteration before the core's tick, at which it binds incarnations. */
@@ -50,6 +60,28 @@ public final class FoundingLevel {
       level = shared;
       raw.setFoundingFeatureLevel(level);
     }
+  }
+
+  /** Logs once for the host that a group has settled below the newest level. */
+  public void onStatus(Status status) {
+    if (isBehind(status) && context.state.reportedOldLevel.compareAndSet(false, true)) {
+      LOG.warn(
+          "member {}: group {} runs at feature level {}, below level {}, and so lacks {}. Upgrade and start all members; then, unless a rollback is planned, call raiseFeatureLevel() or run 'balsa-kv feature-level raise'. The metric groups_below_feature_level counts such groups",
+          status.self(),
+          status.group(),
+          status.membership().featureLevel(),
+          HostSettings.FEATURE_LEVEL,
+          LEVEL_ONE_ADDS);
+    }
+  }
+
+  /** Whether this group runs below the newest level. A new one does not until it binds a member. */
+  public static boolean isBehind(Status status) {
+    Membership membership = status.membership();
+    return membership.featureLevel() < HostSettings.FEATURE_LEVEL
+        && status.leader() != 0
+        && membership.id().index() <= status.hardState().commit()
+        && membership.binds(status.self());
   }
 
   private int sharedLevel(Membership membership) {

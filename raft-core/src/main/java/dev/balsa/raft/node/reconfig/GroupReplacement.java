@@ -21,7 +21,6 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +42,7 @@ public final class GroupReplacement {
   private final RawNode raw;
   private final long id;
   private final MemberId self;
-  private final Function<String, PeerRefusalException> onLoss;
+  private final Function<String, @Nullable PeerRefusalException> onLoss;
 
   /** Whether the directory's being a replacement has been acted on. */
   private boolean isDecided;
@@ -62,6 +61,7 @@ public final class GroupReplacement {
 
   private long blockedAt = NEVER;
   private boolean isStopping;
+  private boolean isWithdrawn;
 
   /** Set once the finding is stored. */
   private @Nullable PeerRefusalException loss;
@@ -70,13 +70,16 @@ public final class GroupReplacement {
   private long leader;
   private long leaderHeardAt;
 
-  /** Sets the core up. {@code onLoss} stores a finding, and returns the exception to stop with. */
+  /**
+   * Sets the core up. {@code onLoss} stores a finding, and returns the exception to stop with, if
+   * any.
+   */
   public GroupReplacement(
       HostContext context,
       RawNode raw,
       long id,
       RecoveredLog log,
-      Function<String, PeerRefusalException> onLoss) {
+      Function<String, @Nullable PeerRefusalException> onLoss) {
     this.context = context;
     this.raw = raw;
     this.id = id;
@@ -149,14 +152,14 @@ public final class GroupReplacement {
     if (isUnsure && hasHistory) {
       isUnsure = false;
       isLate = true;
-      storeAsFormer(group, failure -> group.post(() -> retryLater(group, failure)));
+      storeAsFormer(group);
     }
   }
 
   /**
    * Until that is durable the core enters no term, which a restart would take for a new group's.
    */
-  private void storeAsFormer(GroupHandle group, Consumer<IOException> onFailure) {
+  private void storeAsFormer(GroupHandle group) {
     context.directory.willReplace(id);
     context.snapshots.add(
         Task.of(
@@ -172,7 +175,7 @@ public final class GroupReplacement {
                       }
                     });
               } catch (IOException e) {
-                onFailure.accept(e);
+                group.post(() -> retryLater(group, e));
               }
             }));
   }
@@ -189,6 +192,12 @@ public final class GroupReplacement {
 
   /** A peer may reveal at any time that the directory was emptied. */
   private void maybeBegin(GroupHandle group) {
+    if (!isWithdrawn && context.directory.hasFinding()) {
+      isWithdrawn = true;
+      isStopping = true;
+      isDecided = true;
+      raw.withdraw();
+    }
     if (isDecided || !context.directory.state().isReplacement()) {
       return;
     }
@@ -197,9 +206,9 @@ public final class GroupReplacement {
     if (status.last().index() == 0) {
       raw.startAsReplacement(false);
       isRepairing = true;
-      // No retry: this core may already enter a term.
-      storeAsFormer(
-          group, e -> group.health().fail("the directory's state could not be stored", e));
+      // This core would enter a term at its leader's next message, so none is taken until then.
+      context.directory.willReplace(id);
+      context.directory.suspendFor(() -> context.directory.replaceOrAbstain(List.of(id)));
     } else if (isFormer()) {
       stopFor(
           group,
@@ -214,8 +223,8 @@ public final class GroupReplacement {
   }
 
   /**
-   * With a finding stored the host takes no message. It stops a little later, so that the leader
-   * gets the report, and a peer's refusal, which says more, can arrive.
+   * With a finding stored the host takes no message. Without repair it stops a little later, so
+   * that the leader gets the report, and a peer's refusal, which says more, can arrive.
    */
   private void stopFor(GroupHandle group, String finding) {
     isStopping = true;
@@ -226,7 +235,8 @@ public final class GroupReplacement {
               () -> {
                 group.touch();
                 loss = stored;
-                stopsAt = group.ticks() + context.options.electionTicks() / 2;
+                stopsAt =
+                    stored == null ? NEVER : group.ticks() + context.options.electionTicks() / 2;
               });
         });
   }

@@ -137,7 +137,7 @@ final class EntryRepair {
     }
     List<Member> peers = peersOf(status);
     for (Member peer : peers) {
-      Route route = new Route(status.self(), peer.memberId());
+      Route route = Route.of(status, peer.memberId());
       context.transport.send(
           group.id(), new RepairRequest(route, status.hardState().term(), firstCorrupt()));
     }

@@ -110,7 +110,7 @@ final class EntryServer {
     afterRead.run();
     Status status = raw.status();
     SnapshotMetadata snapshot = snapshots.servable();
-    Route route = new Route(status.self(), request.route().from());
+    Route route = Route.of(status, request.route().from());
     context.transport.send(
         group.id(), new RepairResponse(route, status.hardState().term(), found, snapshot));
     context.transport.flush();

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.request;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
@@ -274,6 +275,9 @@ public final class Proposer<R> {
   /** These entries are on their way to the state machine; returns who waits for which. */
   public Proposal<R>[] onCommitted(List<Entry> entries) {
     applyingIndex = entries.get(entries.size() - 1).index();
+    // Commands are refused until a founding id has committed, and need not wait for a tick after
+    // that.
+    isHeld &= entries.get(0).type() != EntryType.CONFIGURATION;
     return pending.onCommitted(
         entries,
         proposal ->

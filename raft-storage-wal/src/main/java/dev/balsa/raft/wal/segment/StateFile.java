@@ -51,6 +51,8 @@ public record StateFile(
   private static final int VERSION = 1;
   private static final int REPLACEMENT = 1;
   private static final int UNREPAIRABLE = 2;
+  private static final int PROVEN = 4;
+  private static final int WAS_REFUSED = 8;
   private static final int HEADER_BYTES = 8;
   private static final int ALIGNMENT = 4_096;
   private static final int MAX_BYTES = 256 << 20;
@@ -87,7 +89,8 @@ public record StateFile(
     } catch (CorruptException e) {
       return DirectoryState.NEW
           .replacing(List.of())
-          .refused(HandshakeRefusal.OLDER_COPY, String.valueOf(e.getMessage()));
+          .refused(HandshakeRefusal.OLDER_COPY, String.valueOf(e.getMessage()))
+          .needingProof(true);
     }
     if (file == null) {
       return DirectoryState.NEW;
@@ -187,7 +190,10 @@ public record StateFile(
     out.writeUTF(refusal == null ? "" : refusal.name());
     out.writeUTF(state.finding());
     out.writeByte(
-        (state.isReplacement() ? REPLACEMENT : 0) | (state.isRepairable() ? 0 : UNREPAIRABLE));
+        (state.isReplacement() ? REPLACEMENT : 0)
+            | (state.isRepairable() ? 0 : UNREPAIRABLE)
+            | (refusal == null || state.needsProof() ? 0 : PROVEN)
+            | (state.wasRefused() ? WAS_REFUSED : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {
       out.writeLong(group);
@@ -203,6 +209,13 @@ public record StateFile(
       out.writeLong(deleted.getValue().term());
       out.writeLong(deleted.getValue().last().term());
       out.writeLong(deleted.getValue().last().index());
+    }
+    // Commit c2f0d16d neither reads nor writes the rest.
+    if (!state.supersededGroups().isEmpty()) {
+      out.writeInt(state.supersededGroups().size());
+      for (long group : state.supersededGroups()) {
+        out.writeLong(group);
+      }
     }
     return bytes.toByteArray();
   }
@@ -237,7 +250,13 @@ public record StateFile(
       tombstones.put(
           in.readLong(), new Tombstone(in.readLong(), new EntryId(in.readLong(), in.readLong())));
     }
-    DirectoryState state = DirectoryState.NEW.started(marks);
+    List<Long> superseded = new ArrayList<>();
+    for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {
+      superseded.add(in.readLong());
+    }
+    DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded);
+    state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
+    state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;
     state = (flags & UNREPAIRABLE) != 0 ? state.unrepairable() : state;
     state = refusal.isEmpty() ? state : state.refused(HandshakeRefusal.valueOf(refusal), finding);

@@ -8,6 +8,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
@@ -19,10 +20,12 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.ProposeResult;
@@ -59,7 +62,9 @@ public final class EnvelopeReader {
     Route route =
         new Route(
             new MemberId(in.getFromId(), in.getFromIncarnation()),
-            new MemberId(in.getToId(), in.getToIncarnation()));
+            new MemberId(in.getToId(), in.getToIncarnation()),
+            new Founding(in.getFoundingId(), in.getFoundingIndex()),
+            in.getFounded());
     long term = in.getTerm();
     return switch (in.getBodyCase()) {
       case REQUEST_VOTE -> of(route, term, in.getRequestVote());
@@ -87,6 +92,10 @@ public final class EnvelopeReader {
       case PROPOSE_RESPONSE -> of(route, term, in.getProposeResponse());
       case SLEEP -> of(route, term, in.getSleep());
       case REPLACEMENT -> of(route, term, in.getReplacement());
+      case START_NOTICE ->
+          new StartNotice(
+              route, in.getStartNotice().getBootEpoch(), in.getStartNotice().getBootMark());
+      case LOG_CHECK -> of(route, term, in.getLogCheck());
       case HOST_HEARTBEAT -> of(route, in.getHostHeartbeat());
       case CHANGE_MEMBERSHIP -> ChangeMessages.read(route, term, in.getChangeMembership());
       case CHANGE_MEMBERSHIP_RESPONSE ->
@@ -164,6 +173,22 @@ public final class EnvelopeReader {
               throw new MalformedMessageException("a replacement message of kind " + in.getKind());
         };
     return new Replacement(route, term, kind, in.getReplaces());
+  }
+
+  private static LogCheck of(Route route, long term, Wire.LogCheck in)
+      throws MalformedMessageException {
+    LogCheck.Kind kind =
+        switch (in.getKind()) {
+          case 1 -> LogCheck.Kind.QUERY;
+          case 2 -> LogCheck.Kind.HELD;
+          case 3 -> LogCheck.Kind.MISSING;
+          case 4 -> LogCheck.Kind.LEFT;
+          default ->
+              throw new MalformedMessageException(
+                  "a log check of kind " + in.getKind() + "; known are 1 to 4");
+        };
+    EntryId entry = new EntryId(in.getEntryTerm(), in.getEntryIndex());
+    return new LogCheck(route, term, kind, entry, in.getChecksum(), in.getCommit());
   }
 
   private static Heartbeat of(Route route, long term, Wire.Heartbeat in) {

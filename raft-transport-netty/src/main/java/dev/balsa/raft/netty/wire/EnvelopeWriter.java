@@ -11,6 +11,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -23,6 +24,7 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Refusal;
@@ -42,7 +44,10 @@ public final class EnvelopeWriter {
             .setFromIncarnation(route.from().incarnation())
             .setToId(route.to().id())
             .setToIncarnation(route.to().incarnation())
-            .setTerm(message.term());
+            .setTerm(message.term())
+            .setFoundingId(route.founding().id())
+            .setFoundingIndex(route.founding().index())
+            .setFounded(route.isFounded());
     switch (message.type()) {
       case REQUEST_VOTE -> out.setRequestVote(of((RequestVote) message));
       case REQUEST_VOTE_RESPONSE -> out.setRequestVoteResponse(of((RequestVoteResponse) message));
@@ -67,6 +72,8 @@ public final class EnvelopeWriter {
       case REPAIR_RESPONSE -> out.setRepairResponse(RepairMessages.write((RepairResponse) message));
       case SLEEP -> out.setSleep(of((Sleep) message));
       case REPLACEMENT -> out.setReplacement(of((Replacement) message));
+      case START_NOTICE -> out.setStartNotice(of((StartNotice) message));
+      case LOG_CHECK -> out.setLogCheck(of((LogCheck) message));
       case HOST_HEARTBEAT -> out.setHostHeartbeat(of((HostHeartbeat) message));
     }
     return out.build();
@@ -132,6 +139,30 @@ public final class EnvelopeWriter {
           case EMPTY -> 4;
         };
     return Wire.Replacement.newBuilder().setKind(kind).setReplaces(message.replaces()).build();
+  }
+
+  private static Wire.StartNotice of(StartNotice message) {
+    return Wire.StartNotice.newBuilder()
+        .setBootEpoch(message.bootEpoch())
+        .setBootMark(message.bootMark())
+        .build();
+  }
+
+  private static Wire.LogCheck of(LogCheck message) {
+    int kind =
+        switch (message.kind()) {
+          case QUERY -> 1;
+          case HELD -> 2;
+          case MISSING -> 3;
+          case LEFT -> 4;
+        };
+    return Wire.LogCheck.newBuilder()
+        .setKind(kind)
+        .setEntryTerm(message.entry().term())
+        .setEntryIndex(message.entry().index())
+        .setChecksum(message.checksum())
+        .setCommit(message.commit())
+        .build();
   }
 
   private static Wire.Heartbeat of(Heartbeat message) {

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -57,8 +58,18 @@ public final class Handshakes {
     HandshakeRefusal.NO_COMMON_VERSION,
     HandshakeRefusal.NOT_ALLOWED,
     null, // try later
-    HandshakeRefusal.OLDER_COPY
+    HandshakeRefusal.OLDER_COPY,
+    HandshakeRefusal.ALREADY_CONNECTED
   };
+
+  /** By their codes. */
+  private static final List<Handshake.Stage> STAGES =
+      List.of(
+          Handshake.Stage.UNKNOWN,
+          Handshake.Stage.STARTED,
+          Handshake.Stage.REACHED,
+          Handshake.Stage.PARTICIPATING,
+          Handshake.Stage.WITHDRAWN);
 
   private Handshakes() {}
 
@@ -81,6 +92,7 @@ public final class Handshakes {
             .setFeatureLevel(handshake.featureLevel())
             .setReplacement(handshake.isReplacement())
             .addAllLineage(handshake.lineage())
+            .setStage(STAGES.indexOf(handshake.stage()))
             .build()
             .toByteArray());
   }
@@ -136,6 +148,7 @@ public final class Handshakes {
             .setSeenBootEpoch(refused.seenBootEpoch())
             .setSeenBootMark(refused.seenBootMark())
             .setReplaceable(refused.isReplaceable())
+            .setRecovered(refused.isRecovered())
             .build()
             .toByteArray());
   }
@@ -217,6 +230,7 @@ public final class Handshakes {
     if (hello.getFromId() == 0 || hello.getToId() == 0) {
       throw new MalformedMessageException("a handshake from or to member 0");
     }
+    int stage = hello.getStage();
     return new Handshake(
         hello.getClusterId(),
         new MemberId(hello.getFromId(), hello.getFromIncarnation()),
@@ -226,7 +240,8 @@ public final class Handshakes {
         hello.getAddress(),
         hello.getFeatureLevel(),
         hello.getReplacement(),
-        hello.getLineageList());
+        hello.getLineageList(),
+        STAGES.get(stage >= 0 && stage < STAGES.size() ? stage : 0));
   }
 
   public static int code(HandshakeRefusal refusal) {
@@ -237,6 +252,7 @@ public final class Handshakes {
       case NO_COMMON_VERSION -> 4;
       case NOT_ALLOWED -> 5;
       case OLDER_COPY -> 7;
+      case ALREADY_CONNECTED -> 8;
     };
   }
 

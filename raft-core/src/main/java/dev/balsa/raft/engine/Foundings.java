@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.engine;
+
+import dev.balsa.raft.message.AppendEntries;
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.InstallSnapshot;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.FirstElection;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
+import dev.balsa.raft.model.PeerViolation;
+import dev.balsa.raft.state.StateSink;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps two foundings of a group apart. Log Matching does not hold between them, so nothing that
+ * one says may reach the other's log, vote or term.
+ *
+ * <p>A leader appends a {@link Founding}, and no command until that has committed. Every message
+ * names the sender's. A log whose founding is committed belongs to it for good. One whose founding
+ * is not has no command after it, and gives it up for a leader's.
+ */
+@NullMarked
+public final class Foundings {
+  private final Raft raft;
+
+  /** The id that this member appends as leader; 0 if it appends none. */
+  private long drawn;
+
+  private FirstElection firstElection = FirstElection.MAJORITY;
+
+  /** The founding that a peer last reported as committed, while this log lacked it. */
+  private Founding reported = Founding.NONE;
+
+  Foundings(Raft raft) {
+    this.raft = raft;
+  }
+
+  Foundings copy(Raft twin) {
+    Foundings copy = new Foundings(twin);
+    copy.drawn = drawn;
+    copy.firstElection = firstElection;
+    copy.reported = reported;
+    return copy;
+  }
+
+  void encodeState(StateSink sink) {
+    sink.put(drawn);
+    sink.put(firstElection);
+    sink.put(reported);
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#setFoundingId}. */
+  public void setId(long id) {
+    drawn = id;
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#setFirstElection}. */
+  public void setFirstElection(FirstElection rule) {
+    firstElection = rule;
+  }
+
+  Founding own() {
+    return raft.membership().founding();
+  }
+
+  boolean isFounded() {
+    return own().isCommittedAt(raft.log().commitIndex());
+  }
+
+  /** Whether no leader has ever written to this log. */
+  boolean isNew() {
+    return raft.membership().id().index() == 0
+        && raft.log().lastIndex() == raft.log().snapshot().index()
+        && raft.membership().members().stream()
+            .allMatch(each -> each.memberId().incarnation() == 0);
+  }
+
+  // ---------------------------------------------------------------- the leader
+
+  /**
+   * The configuration that introduces a founding id at this index; null if none is due. An upgraded
+   * group gets none at feature level 0: commit 8b1a292 would show it in every member's note.
+   */
+  @Nullable Membership introduction(long index) {
+    Membership current = raft.membership();
+    if (drawn == 0 || !own().isNone() || (current.featureLevel() == 0 && !isNew())) {
+      return null;
+    }
+    Membership next = current.withFounding(new Founding(drawn, index));
+    // If no context has space for it, the leader would append it again and again.
+    return MembershipCodec.decode(next.id(), MembershipCodec.encode(next)).equals(next)
+        ? next
+        : null;
+  }
+
+  /** Whether commands must wait: a log with an uncommitted founding may be given up. */
+  boolean isPending() {
+    return !own().isNone() && !isFounded();
+  }
+
+  // ---------------------------------------------------------------- elections
+
+  /** A log that lacks a committed founding could win only by founding the group again. */
+  boolean mayCampaign() {
+    return isElectable(own()) && (firstElection != FirstElection.ABSTAIN || !isNew());
+  }
+
+  private boolean isElectable(Founding candidate) {
+    return reported.isNone() || reported.equals(candidate) || isFounded();
+  }
+
+  boolean needsAllVotes() {
+    return firstElection == FirstElection.ALL_FOUNDERS && isNew();
+  }
+
+  // ---------------------------------------------------------------- messages
+
+  /** Whether the sender's log has a founding that this one can never have. */
+  public boolean isForeign(Route route) {
+    Founding theirs = route.founding();
+    return !theirs.isNone()
+        && !theirs.equals(own())
+        && (isFounded() || theirs.index() <= raft.log().commitIndex());
+  }
+
+  /** Whether this message has been dealt with, and must not reach the rest of the core. */
+  boolean intercepts(Message message) {
+    Route route = message.route();
+    if (isForeign(route) && route.isFounded()) {
+      String detail = "founding " + route.founding() + ", not " + own();
+      raft.out().violation(message.from(), PeerViolation.Kind.OTHER_FOUNDING, detail);
+      maybeNotify(message);
+      return true;
+    }
+    if (isForeign(route)) {
+      // A deposed leader may have left it that id. Its answers count, so that its log is repaired.
+      boolean claimsLeadership = message instanceof RequestVote || isFromLeader(message);
+      if (claimsLeadership) {
+        maybeNotify(message);
+      }
+      return claimsLeadership;
+    }
+    if (route.isFounded() && !route.founding().equals(own())) {
+      reported = route.founding();
+      maybeGiveUpOwn();
+    }
+    return message instanceof RequestVote request && interceptsCandidate(request);
+  }
+
+  private boolean interceptsCandidate(RequestVote request) {
+    Founding theirs = request.route().founding();
+    if (isFounded() && request.lastLog().index() == 0) {
+      // Also while a leader is alive, when a refusal would not be sent: with other empty members
+      // the candidate could found the group again.
+      maybeNotify(request);
+      return true;
+    }
+    boolean isFirst = theirs.isNone() && isNew() && request.lastLog().equals(raft.log().lastId());
+    return !isElectable(theirs) || (isFirst && firstElection == FirstElection.ABSTAIN);
+  }
+
+  /**
+   * Shows the sender this member's founding, and the incarnation that it binds the sender's id to.
+   * A refused pre-vote of term 0 does that: every version can read it, and it changes no term.
+   */
+  private void maybeNotify(Message message) {
+    // Two members would otherwise notify each other without end.
+    if (!(message instanceof RequestVoteResponse)) {
+      Route back = raft.routeTo(message.from());
+      raft.out().send(new RequestVoteResponse(back, 0, true, false, EntryId.ZERO));
+    }
+  }
+
+  /**
+   * To be called for an admitted message, before it is acted on. The leader's founding entry may
+   * have the term and index of this log's, so the consistency check cannot be relied on to find the
+   * conflict.
+   */
+  void onAdmitted(Message message) {
+    Founding theirs = message.route().founding();
+    boolean isLeader = raft.leader() == 0 || raft.leader() == message.from();
+    if (!theirs.isNone() && !theirs.equals(own()) && isFromLeader(message) && isLeader) {
+      maybeGiveUpOwn();
+    }
+  }
+
+  private static boolean isFromLeader(Message message) {
+    return message instanceof AppendEntries
+        || message instanceof Heartbeat
+        || message instanceof InstallSnapshot;
+  }
+
+  private void maybeGiveUpOwn() {
+    if (!(raft.role() instanceof Follower)) {
+      raft.elections().becomeFollower(raft.term(), 0);
+    }
+    if (isPending()) {
+      raft.changes().truncateFrom(own().index());
+    }
+  }
+}

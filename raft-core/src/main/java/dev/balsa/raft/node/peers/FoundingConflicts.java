@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.peers;
+
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports groups that have met another founding of themselves, and stops a replica whose own
+ * founding is the accident. Where neither side can know, both stay up, so that members that return
+ * with the real data can form their quorum again.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public final class FoundingConflicts {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  /** For how many election timeouts a conflict is shown after the other founding's last message. */
+  private static final int LINGER_ELECTIONS = 10;
+
+  private static final String COMPARE =
+      "Stop the members, and find the founding to keep with 'wal compare'. ";
+  private static final String REPLACE =
+      "On the members of the other one, move the data directory away and start empty, or delete"
+          + " that group and readmit it. Add replicas to an existing group with join(...), not"
+          + " with group(...) or bootstrap(...)";
+
+  private record Conflict(String description, long seenAtNanos, boolean isFinal) {}
+
+  private final HostContext context;
+  private final long lingerNanos;
+  private final Map<Long, Conflict> conflicts = new ConcurrentHashMap<>();
+
+  FoundingConflicts(HostContext context) {
+    this.context = context;
+    this.lingerNanos =
+        LINGER_ELECTIONS * context.options.tick().toNanos() * context.options.electionTicks();
+    context.metrics.foundingConflicts.readFrom(
+        () -> conflicts.keySet().stream().filter(group -> !of(group).isEmpty()).count());
+  }
+
+  /** The current conflict of this group, with its remedy; empty if there is none. */
+  public String of(long group) {
+    Conflict conflict = conflicts.isEmpty() ? null : conflicts.get(group);
+    boolean isCurrent =
+        conflict != null
+            && (conflict.isFinal || context.clock.nanoTime() - conflict.seenAtNanos < lingerNanos);
+    return conflict != null && isCurrent ? conflict.description : "";
+  }
+
+  /** The group has left the host. */
+  void forget(long group) {
+    conflicts.remove(group);
+  }
+
+  /** A member of another, committed founding has sent a message on this route. */
+  public void onMessage(PeerGroup group, Route route) {
+    Founding own = group.membership().founding();
+    String description =
+        "the group was founded twice: member "
+            + route.from()
+            + " belongs to founding "
+            + route.founding()
+            + ", and this member to founding "
+            + own
+            + ". They refuse each other. "
+            + COMPARE
+            + REPLACE;
+    if (of(group.id()).isEmpty()) {
+      LOG.error("member {}: group {}: {}", context.identity.member(), group.id(), description);
+    }
+    Conflict seen = new Conflict(description, context.clock.nanoTime(), false);
+    conflicts.merge(group.id(), seen, (known, now) -> known.isFinal ? known : now);
+    if (!route.to().matches(context.identity.member()) && isAccident(group, route.from().id())) {
+      context.directory.suspendFor(() -> supersede(group, route.from().id()));
+    }
+  }
+
+  /**
+   * Whether this replica's founding is the accident, given that the peer's has bound this member's
+   * id to another directory. It is if it has never had that peer, and lacks a voter altogether.
+   */
+  static boolean isAccident(PeerGroup group, long peer) {
+    Membership membership = group.membership();
+    Member known = membership.member(peer);
+    return !group.isOut()
+        && !membership.founding().isNone()
+        && (known == null || !isBound(known))
+        && membership.members().stream()
+            .anyMatch(each -> membership.isVoter(each.id()) && !isBound(each));
+  }
+
+  private static boolean isBound(Member member) {
+    return member.memberId().incarnation() != 0;
+  }
+
+  /** Stops this replica for good, and keeps its files. Waits for the disk. */
+  void supersede(PeerGroup group, long peer) {
+    if (group.isOut()) {
+      return;
+    }
+    PeerRefusalException reason =
+        superseded(
+            "member "
+                + MemberId.text(peer)
+                + " holds an earlier founding of the group, and this one ("
+                + group.membership().founding()
+                + ") was made without it by members with empty directories");
+    conflicts.put(group.id(), new Conflict(String.valueOf(reason.getMessage()), 0, true));
+    // Or a restart would serve again whenever that peer is unreachable.
+    context.directory.setSuperseded(group.id(), true);
+    group.health().fail("it was founded twice", reason);
+  }
+
+  /** Refuses to start a replica that was stopped in an earlier run. */
+  public void requireNotSuperseded(long group) {
+    if (context.directory.state().supersededGroups().contains(group)) {
+      throw superseded(
+          "group " + group + " was founded twice, and this replica comes from the second founding");
+    }
+  }
+
+  private static PeerRefusalException superseded(String finding) {
+    return new PeerRefusalException(
+        HandshakeRefusal.WRONG_CLUSTER,
+        finding
+            + ". This replica serves nothing and keeps its files. Give the member its real data"
+            + " directory; if that is lost, move this one away and join with an empty one. To keep"
+            + " what was written here, use 'wal export' or 'wal force-membership'");
+  }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.reconfig;
+
+import dev.balsa.raft.RawNode;
+import dev.balsa.raft.model.FirstElection;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.LogIdentity;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The host's part in founding a group: draws the founding id, and decides what the first election
+ * needs.
+ *
+ * <p><b>Threads.</b> The one that starts the group, then the loop's alone.
+ */
+@NullMarked
+public final class GroupFounding {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  private final HostContext context;
+  private final PeerDirectory peers;
+  private final RawNode raw;
+  private FirstElection rule = FirstElection.MAJORITY;
+  private boolean isFounded;
+
+  public GroupFounding(HostContext context, PeerDirectory peers, RawNode raw, long group) {
+    this.context = context;
+    this.peers = peers;
+    this.raw = raw;
+    raw.setFoundingId(draw(context.identity, group));
+  }
+
+  /** The incarnation and the boot mark are random, and a simulation replays them. */
+  private static long draw(LogIdentity identity, long group) {
+    long id = 0;
+    for (long part :
+        new long[] {
+          identity.member().incarnation(), identity.bootMark(), identity.bootEpoch(), group
+        }) {
+      id = (id ^ part) * 0x9e3779b97f4a7c15L;
+      id ^= id >>> 29;
+    }
+    return id == 0 ? 1 : id;
+  }
+
+  /** To be called in each iteration, before the core receives messages and ticks. */
+  public void update() {
+    if (isFounded || !(context.requiresAllFounders || context.directory.state().wasRefused())) {
+      return;
+    }
+    Status status = raw.status();
+    long configuration = status.membership().id().index();
+    isFounded = configuration > 0 && configuration <= status.hardState().commit();
+    FirstElection next = isFounded ? rule : ruleFor(status);
+    if (next != rule) {
+      if (rule == FirstElection.MAJORITY && status.membership().voters().size() > 1) {
+        LOG.info(
+            "member {}: group {}: the first election needs all of members {}",
+            status.self(),
+            status.group(),
+            status.membership().voters());
+      }
+      rule = next;
+      raw.setFirstElection(next);
+    }
+  }
+
+  private FirstElection ruleFor(Status status) {
+    if (!context.directory.state().wasRefused() || peers.isSelfBound()) {
+      return context.requiresAllFounders ? FirstElection.ALL_FOUNDERS : FirstElection.MAJORITY;
+    }
+    // A candidate that no peer has refused may settle for a majority, so it gets no vote either.
+    for (Member founder : status.membership().members()) {
+      if (founder.id() != status.self().id() && !context.transport.isReachable(founder.id())) {
+        return FirstElection.ABSTAIN;
+      }
+    }
+    return FirstElection.ALL_FOUNDERS;
+  }
+}

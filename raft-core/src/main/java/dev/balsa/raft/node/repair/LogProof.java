@@ -1,0 +1,283 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.repair;
+
+import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.IndexRange;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.peers.GroupTable;
+import dev.balsa.raft.node.peers.PeerGroup;
+import dev.balsa.raft.node.peers.PeerReports;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.node.storage.LogWorker;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the peers for the proof that a directory with a finding may be set aside: for every stored
+ * group, that the same founding has gone on without it and holds what it knows to be committed.
+ * Until then the member keeps its files and serves nothing. With the proof it stops, and its next
+ * start replaces the log.
+ *
+ * <p><b>Threads.</b> The fetch worker's; the log worker lists the groups.
+ */
+@NullMarked
+public final class LogProof {
+  /** After how many election timeouts the repair is reported as blocked. */
+  private static final int PATIENCE = 5;
+
+  /** One group's log, and what peers have said of it. */
+  private static final class Claim {
+    final long group;
+    final Membership membership;
+    final long commit;
+    final long lastTerm;
+    final Set<Long> left = new TreeSet<>();
+    @Nullable LogCheck query;
+    String objection = "no member with a leader has answered; start the other members";
+
+    Claim(long group, Membership membership, long commit, long lastTerm) {
+      this.group = group;
+      this.membership = membership;
+      this.commit = commit;
+      this.lastTerm = lastTerm;
+    }
+  }
+
+  private final HostContext context;
+  private final PeerReports reports;
+  private final GroupTable<?> groups;
+  private final LogWorker log;
+  private final TreeMap<Long, Claim> unproven = new TreeMap<>();
+  private boolean isListing;
+  private boolean isListed;
+  private long blockedAtNanos;
+
+  public LogProof(HostContext context, PeerReports reports, GroupTable<?> groups, LogWorker log) {
+    this.context = context;
+    this.reports = reports;
+    this.groups = groups;
+    this.log = log;
+  }
+
+  /** To be called again and again while the directory's finding needs a proof. */
+  public void search() {
+    if (context.state.closing) {
+      return;
+    }
+    if (isListed) {
+      ask();
+    } else if (!isListing) {
+      isListing = true;
+      long electionNanos = context.options.tick().toNanos() * context.options.electionTicks();
+      blockedAtNanos = context.clock.nanoTime() + PATIENCE * electionNanos;
+      report(RepairStatus.Phase.REPAIRING, "it asks its peers whether they still need its log");
+      log.changes().between(this::list);
+    }
+  }
+
+  /** Called by the log worker. */
+  private void list() {
+    List<Claim> claims = new ArrayList<>();
+    try {
+      for (long id : context.storage.storedGroups()) {
+        PeerGroup running = groups.find(id);
+        Claim claim = running == null ? claimOf(id, context.storage.recover(id)) : claimOf(running);
+        if (claim != null) {
+          claims.add(claim);
+        }
+      }
+    } catch (IOException | UnsupportedOperationException e) {
+      context.state.fail("its data directory is out of date, and its groups cannot be listed", e);
+      return;
+    }
+    context.fetches.add(
+        Task.of(
+            () -> {
+              claims.forEach(claim -> unproven.put(claim.group, claim));
+              isListed = true;
+              ask();
+            }));
+  }
+
+  private @Nullable Claim claimOf(PeerGroup group) {
+    Status status = group.status();
+    // Its removal was committed, so the group has gone on with all that came before.
+    return group.isRemoved()
+        ? null
+        : claimOf(group.id(), status.membership(), status.hardState().commit(), status.last());
+  }
+
+  private @Nullable Claim claimOf(long id, RecoveredLog stored) {
+    Membership membership = stored.snapshot().membership();
+    for (Entry entry : stored.configurations()) {
+      if (entry.index() > stored.snapshot().index()) {
+        membership = MembershipCodec.decode(entry.id(), entry.data());
+      }
+    }
+    List<EntryId> runs = stored.termRuns();
+    long lastTerm =
+        runs.isEmpty() ? stored.snapshot().id().term() : runs.get(runs.size() - 1).term();
+    long commit = Math.min(stored.hardState().commit(), stored.lastIndex());
+    return claimOf(
+        id,
+        membership,
+        Math.max(commit, stored.snapshot().index()),
+        new EntryId(lastTerm, stored.lastIndex()));
+  }
+
+  /** Null for a log that holds no user data: nothing, or only the entry that founded the group. */
+  private @Nullable Claim claimOf(long id, Membership membership, long commit, EntryId last) {
+    boolean isEmpty =
+        last.index() == 0 || (last.index() == 1 && membership.founding().index() == 1);
+    return isEmpty && context.directory.databaseIndex(id) == 0
+        ? null
+        : new Claim(id, membership, commit, last.term());
+  }
+
+  private void ask() {
+    if (unproven.isEmpty()) {
+      finish();
+      return;
+    }
+    for (Claim claim : unproven.values()) {
+      LogCheck query = queryOf(claim);
+      for (Member member : claim.membership.members()) {
+        if (member.id() != query.from() && reports.statesStage(member.id())) {
+          Route route =
+              new Route(
+                  query.route().from(),
+                  new MemberId(member.id(), reports.incarnation(member.id())));
+          context.transport.send(claim.group, query.answer(route, LogCheck.Kind.QUERY));
+        }
+      }
+    }
+    context.transport.flush();
+    if (context.clock.nanoTime() - blockedAtNanos >= 0) {
+      Claim first = unproven.firstEntry().getValue();
+      report(
+          RepairStatus.Phase.BLOCKED,
+          "it keeps its files and serves nothing until group "
+              + first.group
+              + " is shown to have gone on without them, but "
+              + first.objection
+              + ". If they cannot return, stop all members and choose a log with 'wal compare'. If this"
+              + " one is not needed, move the directory away and start the member with an empty one");
+    }
+  }
+
+  private LogCheck queryOf(Claim claim) {
+    long commit = Math.max(claim.commit, context.directory.databaseIndex(claim.group));
+    LogCheck query = claim.query;
+    if (query == null || query.commit() < commit) {
+      Entry entry = read(claim.group, claim.commit);
+      MemberId self = context.identity.member();
+      query =
+          new LogCheck(
+              new Route(self, self),
+              claim.lastTerm,
+              LogCheck.Kind.QUERY,
+              entry == null ? new EntryId(0, claim.commit) : entry.id(),
+              entry == null ? 0 : entry.crc(),
+              commit);
+      claim.query = query;
+    }
+    return query;
+  }
+
+  /** Null if the entry is compacted or corrupt; the founding and the index then have to do. */
+  private @Nullable Entry read(long group, long index) {
+    try {
+      List<Entry> found =
+          index == 0 ? List.of() : context.storage.read(group, new IndexRange(index, index), 1);
+      return found.isEmpty() ? null : found.get(0);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+
+  void onAnswer(long group, LogCheck answer) {
+    Claim claim = unproven.get(group);
+    // An answer may have been meant for another copy of this directory.
+    if (claim == null || !answer.equals(queryOf(claim).answer(answer.route(), answer.kind()))) {
+      return;
+    }
+    String peer = "member " + MemberId.text(answer.from());
+    if (answer.kind() == LogCheck.Kind.LEFT) {
+      claim.left.add(answer.from());
+      if (hasQuorumLeft(claim)) {
+        unproven.remove(group);
+      }
+    } else if (!isSameFounding(claim, answer.route())) {
+      claim.objection =
+          peer
+              + " belongs to founding "
+              + answer.route().founding()
+              + ", not "
+              + claim.membership.founding()
+              + "; give the other members their real directories";
+    } else if (answer.kind() == LogCheck.Kind.MISSING) {
+      claim.objection =
+          peer
+              + " lacks the committed entry "
+              + answer.commit()
+              + " of this log; give the other members their latest directories";
+    } else {
+      unproven.remove(group);
+    }
+    if (unproven.isEmpty()) {
+      finish();
+    }
+  }
+
+  /** Then the group was deleted, or has moved to other members. */
+  private boolean hasQuorumLeft(Claim claim) {
+    long self = context.identity.member().id();
+    int voters = claim.membership.voters().size();
+    int others = claim.membership.voters().contains(self) ? voters - 1 : voters;
+    long left = claim.left.stream().filter(claim.membership.voters()::contains).count();
+    return left > 0 && left >= Math.min(others, voters / 2 + 1);
+  }
+
+  private boolean isSameFounding(Claim claim, Route route) {
+    Founding own = claim.membership.founding();
+    Founding theirs = route.founding();
+    if (!own.isNone() && own.equals(theirs)) {
+      return true;
+    }
+    // Without a founding id, only the random incarnation ties the peer's log to this one.
+    return !own.isCommittedAt(claim.commit)
+        && !theirs.isCommittedAt(claim.commit)
+        && route.to().equals(context.identity.member());
+  }
+
+  private void finish() {
+    PeerRefusalException end = context.directory.onProof();
+    if (end != null) {
+      context.state.fail("its data directory is out of date", end);
+    }
+  }
+
+  private void report(RepairStatus.Phase phase, String what) {
+    String description = context.directory.state().finding() + "; " + what;
+    context.repairs.report(
+        RepairStatus.of(RepairStatus.ALL_GROUPS, RepairStatus.Kind.STATE, phase, description));
+  }
+}
