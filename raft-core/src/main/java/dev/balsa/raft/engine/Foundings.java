@@ -150,6 +150,12 @@ public final class Foundings {
     if (route.isFounded() && !route.founding().equals(own())) {
       reported = route.founding();
       maybeGiveUpOwn();
+      if (!route.to().matches(raft.self()) && !raft.replacements().abstains()) {
+        // An emptied member no longer campaigns, and a transport that connects on demand would
+        // never
+        // make the handshake that reveals the loss.
+        maybeNotify(message);
+      }
     }
     return message instanceof RequestVote request && interceptsCandidate(request);
   }

@@ -226,7 +226,7 @@ public final class MemoryTransport implements Transport {
 
   private RefusedHandshake judge(Handshake from) {
     if (from.clusterId() != self.clusterId()) {
-      return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
+      return listener.refusalOfCluster(from.clusterId());
     }
     if (!from.isFor(self.member(), listener)) {
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);

@@ -210,6 +210,9 @@ class EntryRepairTest {
   void aReplacementThatReplaysTheStartOfTheLogIsNoSoleVoter(boolean hasConfiguration)
       throws IOException {
     use(new RepairCluster(1, 1, options -> options.maxBytesPerAppend(1)));
+    cluster.beginWithoutFoundingId();
+    members.write(0);
+    cluster.tickUntilDone(cluster.leader().node().raiseFeatureLevel());
     long alone = members.write(2);
     for (long id = 2; id <= 3; id++) {
       cluster.join(id);

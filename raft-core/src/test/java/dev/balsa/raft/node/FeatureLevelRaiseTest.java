@@ -78,6 +78,7 @@ class FeatureLevelRaiseTest {
 
   @Test
   void anUpgradedClusterKeepsItsLevelWhenAFounderArrivesLate() {
+    cluster.beginWithoutFoundingId();
     cluster.crash(3);
     foundWithOldRelease();
     restart(1, NEWEST);
@@ -86,6 +87,40 @@ class FeatureLevelRaiseTest {
     cluster.start(3);
     assertThat(level()).isZero();
     assertThat(cluster.leader().status().membership().isBound()).isTrue();
+  }
+
+  @Test
+  void aNewClusterReachesTheNewestLevelWhateverRestartsBeforeItsLastFounderArrives() {
+    cluster.crash(3);
+    assertThat(level()).isZero();
+    restart(1, NEWEST);
+    restart(2, NEWEST);
+    assertThat(level()).isZero();
+    cluster.start(3);
+    assertThat(level()).isEqualTo(NEWEST);
+  }
+
+  @Test
+  void anUpgradedClusterSaysWhatItLacksAndGetsItsFoundingIdWithTheNextLevel() {
+    try (CapturedLog log = new CapturedLog()) {
+      cluster.beginWithoutFoundingId();
+      assertThat(level()).isZero();
+      assertThat(log.text())
+          .contains(
+              "runs at feature level 0",
+              "automatic replacement of lost state",
+              "raiseFeatureLevel()");
+    }
+    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
+        .isEqualTo(1);
+    assertThat(cluster.leader().status().membership().founding().isNone()).isTrue();
+
+    raise().join();
+    cluster.tick(3);
+    var founding = cluster.leader().status().membership().founding();
+    assertThat(founding.index()).isEqualTo(cluster.leader().status().hardState().commit());
+    assertThat(cluster.follower().status().membership().founding()).isEqualTo(founding);
+    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level")).isZero();
   }
 
   @Test

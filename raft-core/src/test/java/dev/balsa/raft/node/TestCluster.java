@@ -3,8 +3,13 @@ package dev.balsa.raft.node;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -164,5 +169,20 @@ public final class TestCluster {
 
   public TestMember follower() {
     return other(leader());
+  }
+
+  /** Restarts every member with the log that a version without founding ids begins with. */
+  void beginWithoutFoundingId() {
+    for (TestMember member : all()) {
+      crash(member.id);
+      List<Entry> first = List.of(Entry.noOp(new EntryId(1, 1)));
+      Persist persist = new Persist(null, first, new HardState(1, 0, 0), null, true);
+      try {
+        member.disk.write(List.of(new GroupWrite(1, persist)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      start(member.id);
+    }
   }
 }

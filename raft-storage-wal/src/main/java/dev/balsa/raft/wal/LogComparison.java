@@ -2,6 +2,8 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.wal.inspect.GroupReport;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,7 +11,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,12 +29,16 @@ public final class LogComparison {
   private final List<RecoveryReport> logs;
   private final SortedMap<Long, List<Path>> furthest = new TreeMap<>();
   private final List<String> warnings = new ArrayList<>();
+  private final SortedSet<Long> foundedTwice = new TreeSet<>();
 
   LogComparison(List<RecoveryReport> logs) {
     this.logs = List.copyOf(logs);
     Map<Long, EntryId> best = new TreeMap<>();
     for (RecoveryReport log : logs) {
       for (GroupReport group : log.groups()) {
+        if (!isComparable(log, group)) {
+          continue;
+        }
         EntryId known = best.get(group.group());
         int order = known == null ? 1 : group.last().compareTo(known);
         if (order > 0) {
@@ -42,9 +51,62 @@ public final class LogComparison {
         }
       }
     }
+    for (long group : foundedTwice) {
+      furthest.put(group, List.of());
+      warnings.add(
+          "group "
+              + group
+              + " was founded twice, so its logs cannot be compared: "
+              + foundings(group)
+              + ". Find out which founding holds your data, for example from the files' dates or an export, and compare its directories alone");
+    }
     for (RecoveryReport log : logs) {
       log.tombstones().forEach((id, deleted) -> maybeWarn(log, id, deleted.last(), best.get(id)));
     }
+  }
+
+  /**
+   * Terms and indexes mean nothing between two foundings: an empty cluster may have higher ones.
+   */
+  private boolean isComparable(RecoveryReport log, GroupReport group) {
+    Membership own = membershipOf(log, group.group());
+    long commit = Math.max(group.hardState().commit(), group.snapshot().index());
+    boolean isComparable = true;
+    for (RecoveryReport other : logs) {
+      Membership theirs = membershipOf(other, group.group());
+      Founding founding = theirs.founding();
+      if (!founding.equals(own.founding()) && other.isFounded(group.group())) {
+        if (own.founding().isCommittedAt(commit) || founding.isCommittedAt(commit)) {
+          foundedTwice.add(group.group());
+        }
+        isComparable &= own.founding().isNone();
+      } else if (founding.isNone() && own.founding().isNone() && shareNoDirectory(own, theirs)) {
+        foundedTwice.add(group.group());
+      }
+    }
+    return isComparable;
+  }
+
+  /** All that distinguishes the foundings of versions that drew no id. */
+  private static boolean shareNoDirectory(Membership one, Membership other) {
+    return one.members().stream()
+            .anyMatch(
+                each ->
+                    other.contains(each.id())
+                        && !each.memberId().matches(other.member(each.id()).memberId()))
+        && one.members().stream()
+            .noneMatch(each -> each.memberId().incarnation() != 0 && other.binds(each.memberId()));
+  }
+
+  private static Membership membershipOf(RecoveryReport log, long group) {
+    return log.memberships().getOrDefault(group, Membership.NONE);
+  }
+
+  private String foundings(long group) {
+    return logs.stream()
+        .filter(log -> log.memberships().containsKey(group))
+        .map(log -> log.directory() + " has founding " + membershipOf(log, group).founding())
+        .collect(Collectors.joining(", "));
   }
 
   /** A tombstone does not say whether the whole group was deleted, or only this replica. */
@@ -67,7 +129,7 @@ public final class LogComparison {
     }
   }
 
-  /** Deleted replicas that make a group's furthest log doubtful, one sentence each. */
+  /** Deleted replicas and second foundings that make a group's furthest log doubtful, one each. */
   public List<String> warnings() {
     return List.copyOf(warnings);
   }
@@ -77,7 +139,10 @@ public final class LogComparison {
     return logs;
   }
 
-  /** For each group, the directories that are furthest; several if they are equal. */
+  /**
+   * For each group, the directories that are furthest; several if they are equal, and none if they
+   * belong to different foundings.
+   */
   public SortedMap<Long, List<Path>> furthestByGroup() {
     return Collections.unmodifiableSortedMap(furthest);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.spi.LogIdentity;
@@ -36,6 +37,17 @@ public final class RecoveryReport {
     this.warnings = List.copyOf(warnings);
     this.clusterId = clusterId;
     this.oldFiles = oldFiles;
+  }
+
+  /** Whether this log knows its founding of the group to be committed. */
+  boolean isFounded(long id) {
+    Founding founding = memberships.getOrDefault(id, Membership.NONE).founding();
+    return groups.stream()
+        .anyMatch(
+            group ->
+                group.group() == id
+                    && founding.isCommittedAt(
+                        Math.max(group.hardState().commit(), group.snapshot().index())));
   }
 
   /** The data directory. */

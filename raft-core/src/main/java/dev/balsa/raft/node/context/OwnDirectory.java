@@ -88,7 +88,12 @@ public final class OwnDirectory {
 
   /** Whether {@link #retry} is to be called from time to time. */
   public boolean isWaiting() {
-    return storeFailure != null || (state.needsProof() && mayRepair());
+    return storeFailure != null || awaitsProof();
+  }
+
+  /** Whether the member stays up to ask if its out-of-date log may be set aside. */
+  public boolean awaitsProof() {
+    return state.needsProof() && mayRepair();
   }
 
   /** Names what asks the peers for the proof that a finding needs; run by the fetch worker. */
@@ -102,7 +107,7 @@ public final class OwnDirectory {
         Task.of(
             () -> {
               maybeStoreAgain();
-              if (state.needsProof() && mayRepair()) {
+              if (awaitsProof()) {
                 proofSearch.run();
               }
             }));
@@ -282,8 +287,9 @@ public final class OwnDirectory {
   /** The exception for a finding of an earlier run; null if there is none, or it awaits a proof. */
   public @Nullable PeerRefusalException storedRefusal(Map<Long, Membership> groups) {
     HandshakeRefusal reason = state.refusal();
-    boolean awaitsProof = state.needsProof() && mayRepair() && obstacle(groups) == null;
-    return reason == null || awaitsProof ? null : withoutRepair(reason, state.finding(), groups);
+    return reason == null || (awaitsProof() && obstacle(groups) == null)
+        ? null
+        : withoutRepair(reason, state.finding(), groups);
   }
 
   /** Why repair cannot help a member with these configurations; null if it can. */

@@ -124,6 +124,7 @@ public final class DurableMachine {
    * @param lastIndex the highest index that the database may have
    */
   public void open(long lastIndex) throws IOException {
+    maybeBringBack();
     maybeSetAside(lastIndex);
     binding.checkDirectory(context.storage.formerClusterIds());
     isOwned = true;
@@ -148,6 +149,19 @@ public final class DurableMachine {
     }
   }
 
+  /** A log that was only missing, on a volume that was not mounted, gets its database back. */
+  private void maybeBringBack() throws IOException {
+    boolean isDisplaced =
+        !isImport
+            && (!MachineDirectory.exists(context, health.id()) || binding.isOfFormerIncarnation());
+    Path own = isDisplaced ? files.findSetAside(binding.identity()) : null;
+    if (own != null) {
+      files.bringBack(own);
+      LOG.warn(
+          "group {}: the log has returned, so its database {} is used again", health.id(), own);
+    }
+  }
+
   /**
    * The database of a lost log may be ahead of the new one, and is fetched again from the leader.
    */
@@ -162,7 +176,7 @@ public final class DurableMachine {
             && files.identity() == null;
     if (isUnlabeled || binding.isOfFormerIncarnation()) {
       LOG.warn(
-          "group {}: the database of the lost log is set aside as {}",
+          "group {}: the database of the lost log is set aside as {}; keep it until this member is a voter again, since it is used again if that log returns",
           health.id(),
           files.setAside());
     }

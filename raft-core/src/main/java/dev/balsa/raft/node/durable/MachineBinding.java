@@ -69,7 +69,7 @@ final class MachineBinding implements MachineContext {
     return owner + " member " + Long.toUnsignedString(member().id()) + " incarnation ";
   }
 
-  private String identity() {
+  String identity() {
     return identity(owner());
   }
 
@@ -92,17 +92,43 @@ final class MachineBinding implements MachineContext {
     return isRecorded;
   }
 
+  private List<String> ownersOf(Set<Long> clusterIds) {
+    return clusterIds.stream()
+        .map(id -> new LogIdentity(id, log.member(), log.bootEpoch()))
+        .map(before -> new MachineBinding(before, group, files, false).owner())
+        .toList();
+  }
+
+  /** Whether the directory says that it belongs to this very log. */
+  boolean isOwn(Set<Long> formerClusterIds) throws IOException {
+    String found = files.identity();
+    return identity().equals(found)
+        || ownersOf(formerClusterIds).stream().anyMatch(owner -> identity(owner).equals(found));
+  }
+
+  void requireNotForeign(Set<Long> formerClusterIds) throws IOException {
+    String found = files.identity();
+    if (found != null
+        && !found.startsWith(identityPrefix(owner()))
+        && ownersOf(formerClusterIds).stream()
+            .noneMatch(owner -> found.startsWith(identityPrefix(owner)))) {
+      throw new IllegalStateException(
+          files
+              + " belongs to "
+              + found
+              + ", but the log belongs to "
+              + identity()
+              + "; give this member its own machineDirectory. Nothing was changed");
+    }
+  }
+
   /** Before anything in the directory is touched. */
   void checkDirectory(Set<Long> formerClusterIds) throws IOException {
     String found = files.identity();
     isRecorded = identity().equals(found);
     // Only the cluster id may differ: another member's database may have applied entries that the
     // recovered log never had.
-    List<String> former =
-        formerClusterIds.stream()
-            .map(id -> new LogIdentity(id, log.member(), log.bootEpoch()))
-            .map(before -> new MachineBinding(before, group, files, false).owner())
-            .toList();
+    List<String> former = ownersOf(formerClusterIds);
     if (isRecorded || former.stream().anyMatch(owner -> identity(owner).equals(found))) {
       formerOwners = former;
       isOwnerChecked = true;

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -11,12 +12,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The files of one group's durable state machine; docs/internals/checkpoints.md has the layout.
@@ -39,6 +43,9 @@ public final class MachineDirectory {
     }
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final String IDENTITY = "identity";
+
   private final Path path;
 
   MachineDirectory(Path root, long group) {
@@ -46,16 +53,62 @@ public final class MachineDirectory {
   }
 
   /**
-   * Deletes a group's database and checkpoints, if there are any. Its machine must be closed. To be
-   * repeated after a crash.
+   * Deletes a group's database and checkpoints, if they belong to this log; otherwise keeps them
+   * and logs why. Its machine must be closed. To be repeated after a crash.
    */
-  public static void delete(HostContext context, long group) throws IOException {
-    Path root = context.machineRoot;
-    if (root != null && exists(context, group)) {
-      FileTrees.delete(new MachineDirectory(root, group).path);
-      // A readmitted replica must not find the old database after a power cut.
-      FileTrees.syncDirectory(root);
+  public static void deleteIfOwn(HostContext context, long group) throws IOException {
+    if (!exists(context, group)) {
+      return;
     }
+    MachineDirectory files = of(context, group);
+    if (FileTrees.list(files.path).isEmpty()
+        || files.binding(context, group).isOwn(context.storage.formerClusterIds())) {
+      delete(context, group);
+    } else {
+      LOG.warn(
+          "group {} is deleted, but {} is kept: it belongs to {}, not to this log. Delete it yourself if it is not needed",
+          group,
+          files,
+          Objects.requireNonNullElse(files.identity(), "an unknown owner"));
+    }
+  }
+
+  /** Deletes a group's directory whatever it holds; only for one that the caller has created. */
+  public static void delete(HostContext context, long group) throws IOException {
+    if (exists(context, group)) {
+      Path path = of(context, group).path;
+      // The identity goes last, or what a crash leaves could not be recognized.
+      for (Path entry : FileTrees.list(path)) {
+        if (!entry.endsWith(IDENTITY)) {
+          FileTrees.delete(entry);
+        }
+      }
+      FileTrees.syncDirectory(path);
+      FileTrees.delete(path);
+      // A readmitted replica must not find the old database after a power cut.
+      FileTrees.syncDirectory(FileTrees.parent(path));
+    }
+  }
+
+  /**
+   * Refuses a machine directory in which this group's database is another cluster's or member's.
+   *
+   * @throws IllegalStateException naming both owners
+   */
+  public static void requireNotForeign(HostContext context, long group) throws IOException {
+    if (exists(context, group)) {
+      of(context, group)
+          .binding(context, group)
+          .requireNotForeign(context.storage.formerClusterIds());
+    }
+  }
+
+  private static MachineDirectory of(HostContext context, long group) {
+    return new MachineDirectory(Objects.requireNonNull(context.machineRoot), group);
+  }
+
+  private MachineBinding binding(HostContext context, long group) {
+    return new MachineBinding(context.identity, group, this, false);
   }
 
   public static boolean exists(HostContext context, long group) {
@@ -65,10 +118,8 @@ public final class MachineDirectory {
 
   /** Whether this group's database belongs to an earlier log of this member. */
   public static boolean isOfFormerIncarnation(HostContext context, long group) throws IOException {
-    Path root = context.machineRoot;
-    return root != null
-        && new MachineBinding(context.identity, group, new MachineDirectory(root, group), false)
-            .isOfFormerIncarnation();
+    return exists(context, group)
+        && of(context, group).binding(context, group).isOfFormerIncarnation();
   }
 
   /** Renames the directory, durably; returns its new path. */
@@ -80,6 +131,26 @@ public final class MachineDirectory {
         return target;
       }
     }
+  }
+
+  /** The directory that was set aside with this identity; null if there is none. */
+  @Nullable Path findSetAside(String identity) throws IOException {
+    Pattern name = Pattern.compile("lost-\\d+-" + path.getFileName());
+    for (Path entry : FileTrees.list(FileTrees.parent(path))) {
+      if (name.matcher(String.valueOf(entry.getFileName())).matches()
+          && identity.equals(identityIn(entry))) {
+        return entry;
+      }
+    }
+    return null;
+  }
+
+  /** Gives a directory that was set aside its place back, and sets aside what is there. */
+  void bringBack(Path setAside) throws IOException {
+    if (Files.exists(path)) {
+      setAside();
+    }
+    FileTrees.rename(setAside, path);
   }
 
   /** The deleted groups whose directories are still there. */
@@ -139,7 +210,11 @@ public final class MachineDirectory {
 
   /** Whose directory this is; null if that was never recorded. */
   @Nullable String identity() throws IOException {
-    try (InputStream in = Files.newInputStream(path.resolve("identity"))) {
+    return identityIn(path);
+  }
+
+  private static @Nullable String identityIn(Path directory) throws IOException {
+    try (InputStream in = Files.newInputStream(directory.resolve(IDENTITY))) {
       return printable(new String(in.readNBytes(256), StandardCharsets.UTF_8));
     } catch (NoSuchFileException e) {
       return null;
@@ -155,7 +230,7 @@ public final class MachineDirectory {
     Path unfinished = path.resolve("identity.new");
     Files.writeString(unfinished, identity + "\n");
     FileTrees.sync(unfinished);
-    FileTrees.rename(unfinished, path.resolve("identity"));
+    FileTrees.rename(unfinished, path.resolve(IDENTITY));
   }
 
   @Override

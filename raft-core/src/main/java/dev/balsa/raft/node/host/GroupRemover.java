@@ -91,6 +91,7 @@ final class GroupRemover {
         .between(
             operation.guard(
                 () -> {
+                  MachineDirectory.requireNotForeign(context, id);
                   if (context.storage.isDeleted(id)) {
                     free(operation);
                     return;
@@ -120,6 +121,13 @@ final class GroupRemover {
         });
   }
 
+  /** Refuses to start where the files of a deleted group are in fact another cluster's. */
+  void requireOwnLeftovers() throws IOException {
+    for (long id : MachineDirectory.leftovers(context)) {
+      MachineDirectory.requireNotForeign(context, id);
+    }
+  }
+
   /**
    * Finishes the deletions that a crash interrupted. To be called before any operation begins,
    * while every tombstone is durable.
@@ -145,6 +153,6 @@ final class GroupRemover {
   /** Removes what a deleted group has outside the log. */
   static void removeFiles(HostContext context, long id) throws IOException {
     context.storage.snapshots().removeAll(id);
-    MachineDirectory.delete(context, id);
+    MachineDirectory.deleteIfOwn(context, id);
   }
 }

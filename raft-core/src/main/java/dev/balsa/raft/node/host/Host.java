@@ -178,6 +178,7 @@ public final class Host {
     }
     isStarted = true;
     try {
+      remover.requireOwnLeftovers();
       context.directory.onStart();
       context.transport.start(context.identity, gate);
     } catch (Throwable e) {

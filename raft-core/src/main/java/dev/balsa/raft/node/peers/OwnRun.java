@@ -38,7 +38,7 @@ public final class OwnRun {
     if (!isReached) {
       return Stage.STARTED;
     }
-    if (context.directory.hasFinding()) {
+    if (context.directory.awaitsProof()) {
       return Stage.WITHDRAWN;
     }
     return isAnnounced ? Stage.PARTICIPATING : Stage.REACHED;

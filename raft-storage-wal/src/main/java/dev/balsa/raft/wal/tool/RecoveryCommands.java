@@ -77,15 +77,17 @@ final class RecoveryCommands {
         "%s: member %s of cluster %x%n",
         report.directory(), Long.toUnsignedString(report.memberId()), report.formerClusterId());
     for (GroupReport group : report.groups()) {
+      Membership membership = report.memberships().getOrDefault(group.group(), Membership.NONE);
       out.printf(
           Locale.ROOT,
-          "  group %d: last entry %d in term %d, commit %d, snapshot %d, members %s%n",
+          "  group %d: last entry %d in term %d, commit %d, snapshot %d, members %s, founding %s%n",
           group.group(),
           group.last().index(),
           group.last().term(),
           group.hardState().commit(),
           group.snapshot().index(),
-          text(report.memberships().getOrDefault(group.group(), Membership.NONE)));
+          text(membership),
+          membership.founding());
     }
     report.losses().forEach(loss -> out.println("LOST: " + loss));
     report.warnings().forEach(warning -> out.println("warning: " + warning));
@@ -135,17 +137,21 @@ final class RecoveryCommands {
           .furthestByGroup()
           .forEach((group, best) -> out.println("furthest in group " + group + ": " + names(best)));
       out.println(
-          comparison.furthest().isEmpty()
-              ? "no directory is furthest in all groups, so forcing any one may lose writes that"
-                  + " another has. To keep them, export each and restore every group from its"
-                  + " furthest"
-              : "furthest in all groups: " + names(comparison.furthest()));
+          comparison.furthestByGroup().containsValue(List.of())
+              ? "no directory is furthest, because they belong to different foundings"
+              : comparison.furthest().isEmpty()
+                  ? "no directory is furthest in all groups, so forcing any one may lose writes that"
+                      + " another has. To keep them, export each and restore every group from its"
+                      + " furthest"
+                  : "furthest in all groups: " + names(comparison.furthest()));
       comparison.warnings().forEach(warning -> out.println("warning: " + warning));
       return 0;
     }
 
     private static String names(List<Path> paths) {
-      return paths.stream().map(Path::toString).collect(Collectors.joining(", "));
+      return paths.isEmpty()
+          ? "none"
+          : paths.stream().map(Path::toString).collect(Collectors.joining(", "));
     }
   }
 
