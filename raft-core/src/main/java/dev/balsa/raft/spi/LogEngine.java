@@ -271,6 +271,13 @@ public interface LogEngine extends AutoCloseable {
   }
 
   /**
+   * Asks the engine to record, apart from the log, how far the log is durable now, so that a later
+   * start can distinguish a lost end from a shorter log. The log worker calls it soon after writes
+   * pause, and about once a second while they do not. It must neither wait for the disk nor throw.
+   */
+  default void recordDurableEnd() {}
+
+  /**
    * Removes and returns what was found or repaired since the last call, or while opening, oldest
    * first. The engine has logged each, and keeps a bounded number. Cheap; for any thread.
    */

@@ -36,6 +36,7 @@ class LogWorkerTest {
     private boolean isFull;
     private int attempts;
     private boolean closed;
+    private int recordedEnds;
 
     Stepwise(long id) {
       memory = new MemoryLogEngine(new LogIdentity(5, new MemberId(id, 1), 1));
@@ -88,6 +89,11 @@ class LogWorkerTest {
           return isFull;
         }
       };
+    }
+
+    @Override
+    public void recordDurableEnd() {
+      recordedEnds++;
     }
 
     @Override
@@ -208,6 +214,23 @@ class LogWorkerTest {
   private void pass(long duration) {
     nanos += duration;
     settle();
+  }
+
+  @Test
+  @Tag("W34")
+  void theDurableEndIsRecordedOncePerSecondAndOnceWhenWritesPause() {
+    engine.recordedEnds = 0;
+    for (int i = 0; i < 45; i++) {
+      propose("a");
+      settle();
+      pass(Duration.ofMillis(50).toNanos());
+    }
+    assertThat(engine.recordedEnds).isEqualTo(2);
+    Agent log = host.agents().stream().filter(agent -> agent.name().equals("log")).findAny().get();
+    assertThat(log.dueNanos()).isEqualTo(nanos + Duration.ofMillis(50).toNanos());
+    pass(Duration.ofMillis(50).toNanos());
+    assertThat(engine.recordedEnds).isEqualTo(3);
+    assertThat(log.dueNanos()).isEqualTo(Long.MAX_VALUE);
   }
 
   /** It is tried again now and then, not all the time, and what waits behind it keeps its turn. */

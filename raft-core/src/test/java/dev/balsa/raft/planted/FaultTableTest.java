@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * it so.
  */
 class FaultTableTest {
-  private static final int FAULTS = 33;
+  private static final int FAULTS = 35;
 
   private final Path root = ScenarioTags.root();
   private final ScenarioTable table =

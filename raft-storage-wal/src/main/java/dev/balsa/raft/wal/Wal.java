@@ -31,6 +31,7 @@ import dev.balsa.raft.wal.log.WriteProgress;
 import dev.balsa.raft.wal.recovery.LogScrubber;
 import dev.balsa.raft.wal.recovery.Salvage;
 import dev.balsa.raft.wal.segment.DataDirectory;
+import dev.balsa.raft.wal.segment.DurableEndWriter;
 import dev.balsa.raft.wal.segment.FormerClusters;
 import dev.balsa.raft.wal.segment.IoQueue;
 import dev.balsa.raft.wal.segment.SegmentTable;
@@ -95,6 +96,7 @@ public final class Wal implements LogEngine {
   private final CorruptEntries reader;
   private final EntryMover mover;
   private final Scrub scrub;
+  private final DurableEndWriter durableEnd;
   private LogIdentity identity;
   long trimmedBytes;
 
@@ -109,6 +111,7 @@ public final class Wal implements LogEngine {
     this.guard = new WriteGuard(config);
     this.spares = new Spares(config);
     this.writer = new SegmentWriter(config, segments, usage, spares, groups, io);
+    this.durableEnd = new DurableEndWriter(config, segments, writer);
     this.records = new GroupRecords(config, writer);
     this.reader = new CorruptEntries(config, groups, segments);
     this.mover = new EntryMover(config, groups, segments, usage, reader, writer, spares);
@@ -238,6 +241,7 @@ public final class Wal implements LogEngine {
     groups.bootEpoch(bootEpoch);
     writer.batchFor(0).add(RecordType.BOOT, 0, bootEpoch, 0, Payloads.NONE);
     guard.write(this::flush);
+    durableEnd.onBoot(bootEpoch);
     MemberId member = new MemberId(newest.memberId(), newest.incarnation());
     long mark = config.bootMarks().getAsLong();
     identity = new LogIdentity(newest.clusterId(), member, bootEpoch, mark);
@@ -519,6 +523,16 @@ public final class Wal implements LogEngine {
         : 0;
   }
 
+  /**
+   * {@inheritDoc}
+   *
+   * <p>The executor in {@link WalConfig} writes it. Opening and closing the log record it too.
+   */
+  @Override
+  public void recordDurableEnd() {
+    durableEnd.request();
+  }
+
   @Override
   public List<StorageFinding> drainFindings() {
     return segments.findings().drain();
@@ -556,6 +570,7 @@ public final class Wal implements LogEngine {
         spares.pin(true);
         writer.urgent(true);
         guard.write(this::writeWaitingHardStates);
+        durableEnd.onCleanStop();
       }
     } finally {
       release();
@@ -574,6 +589,7 @@ public final class Wal implements LogEngine {
 
   void closeFiles() throws IOException {
     guard.close();
+    durableEnd.stop();
     spares.close();
     writer.close();
     segments.close();

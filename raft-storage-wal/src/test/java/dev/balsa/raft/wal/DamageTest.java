@@ -17,6 +17,7 @@ import dev.balsa.raft.wal.format.BlockHeader;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.SegmentHeader;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import dev.balsa.raft.wal.snapshot.SnapshotFiles;
@@ -226,6 +227,8 @@ class DamageTest {
       Arrays.fill(torn, end, (int) last[1], (byte) 0);
       SimulatedFileSystem copy = disk.copy();
       copy.replace(segment(1), torn);
+      // A write that a crash cut short was never recorded as durable.
+      copy.remove(DIRECTORY.resolve(DurableEnd.NAME));
       try (Wal wal = Wal.open(config(copy))) {
         ModelLog found = ModelLog.of(wal, GROUPS);
         // All records are there from some byte on, and only the identifier is missing.

@@ -444,6 +444,7 @@ class OfflineRecoveryTest {
       write(wal, 8, null, command(5, 4));
     }
     // The whole batch is lost, with its truncation.
+    EarlierRelease.strip(files, 512);
     for (Path file : files.files()) {
       int at = new String(files.bytes(file), StandardCharsets.ISO_8859_1).indexOf("replaced");
       if (at >= 0) {

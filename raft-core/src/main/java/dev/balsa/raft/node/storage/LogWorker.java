@@ -49,6 +49,7 @@ public final class LogWorker extends WorkerAgent {
   private final LogBudget budget;
   private final GroupChanges changes;
   private final EntryCopies copies = new EntryCopies();
+  private final DurableEndTimer durableEnd = new DurableEndTimer();
 
   /** The first and last task that are taken from the mailbox and not submitted; null if none. */
   private Task waiting;
@@ -165,6 +166,9 @@ public final class LogWorker extends WorkerAgent {
 
   @Override
   public int work() {
+    if (durableEnd.isPending() && durableEnd.expire(context.clock.nanoTime()) && !isClosed) {
+      context.storage.recordDurableEnd();
+    }
     if (submission == null && !begin()) {
       return 0;
     }
@@ -184,6 +188,10 @@ public final class LogWorker extends WorkerAgent {
 
   @Override
   public long dueNanos() {
+    return durableEnd.earlierOf(writeDueNanos());
+  }
+
+  private long writeDueNanos() {
     if (submission != null) {
       return waitsForRoom ? lookAgainNanos : Long.MAX_VALUE;
     }
@@ -363,6 +371,7 @@ public final class LogWorker extends WorkerAgent {
   private void onWritten() {
     // Space may have been freed for what is held back.
     lookAgainNanos = context.clock.nanoTime();
+    durableEnd.onWritten(lookAgainNanos);
     if (writes.isEmpty()) {
       return;
     }

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
  * Where a batch is put together before it goes to disk with one write.
  *
  * <pre>
- * | BATCH header | data of all entries | records | zeros || TRAILER | zeros |
- * ^ begins a sector                                      ^ begins a sector  ^ ends a sector
+ * | BATCH header | data of all entries | records | zeros || TRAILER | copies |
+ * ^ begins a sector                                      ^ begins a sector   ^ ends a sector
  * </pre>
  *
  * <p>The header has the checksum of the records, and they have that of each entry's data. So a byte
@@ -103,6 +103,14 @@ public final class BatchBuffer {
     header.write(buffer, 0, mask, checksums);
     header.writeTrailer(buffer, trailer, mask, checksums);
     return buffer.limit(trailer + sectorBytes).position(0);
+  }
+
+  /** As {@link #finish()}; adds the records to {@code copies}, and repeats those in the trailer. */
+  public ByteBuffer finish(RecordCopies copies) {
+    ByteBuffer bytes = finish();
+    copies.add(header, bytes);
+    copies.writeToTrailer(bytes, sectorBytes);
+    return bytes;
   }
 
   /** Whether the finished batch is the one that this block describes. */

@@ -41,6 +41,7 @@ public final class SalvagedGroups {
   private TreeMap<Long, SalvagedGroup> beforeHead = new TreeMap<>();
 
   private long bootEpoch;
+  private long statedBootEpoch;
   private boolean isBootEpochKnown;
 
   // Since the last head.
@@ -62,7 +63,13 @@ public final class SalvagedGroups {
   /** A segment's header or a BOOT record states the boot epoch. */
   public void onBootEpoch(long epoch) {
     bootEpoch = epoch;
+    statedBootEpoch = epoch;
     isBootEpochKnown = true;
+  }
+
+  /** The last boot epoch that was read, without the starts that a gap may hide. */
+  public long statedBootEpoch() {
+    return statedBootEpoch;
   }
 
   /** The records that follow are those of an intact head. */

@@ -9,11 +9,13 @@ import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.CorruptionErrors;
 import dev.balsa.raft.wal.format.Damage;
+import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.log.GroupLog;
 import dev.balsa.raft.wal.log.Groups;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.SegmentReader;
 import dev.balsa.raft.wal.segment.SegmentReader.Found;
@@ -51,6 +53,8 @@ public final class Recovery {
   private final SegmentUsage usage;
   private final Groups groups;
   private final Checksums checksums = new Checksums();
+
+  private final RecordCopies copies = new RecordCopies();
 
   private StorageFile file;
   private SegmentReader reader;
@@ -108,6 +112,7 @@ public final class Recovery {
       }
     }
     requireAllEntries(found.get(0));
+    writer.recordCopies().addAll(copies);
     writer.resume(found.get(found.size() - 1).header(), file, offset, batches, digest);
   }
 
@@ -204,6 +209,7 @@ public final class Recovery {
     if (bytes.remaining() != header.headBytes()) {
       throw Damage.of("the head of segment " + header.number() + " cannot be written anew");
     }
+    copies.writeToTrailer(bytes, header.sectorBytes());
     file.writeFully(bytes, header.sectorBytes());
     try {
       file.force();
@@ -246,6 +252,7 @@ public final class Recovery {
         return found;
       }
       replay(segment, groups::replay);
+      reader.copyRecordsTo(copies);
       digest = reader.chainedTo(digest);
       batches++;
       lastBatchOffset = offset;
@@ -329,6 +336,9 @@ public final class Recovery {
       throw damage(segment, offset, problem);
     }
     SegmentReader.Beyond beyond = reader.scan(offset);
+    if (beyond.evidence() == null) {
+      requireDurableEnd(segment);
+    }
     if (beyond.traceEnd() == offset) {
       return;
     }
@@ -346,6 +356,16 @@ public final class Recovery {
         beyond.traceEnd() - offset);
     trimmedBytes = beyond.traceEnd() - offset;
     zero(offset, beyond.traceEnd());
+  }
+
+  /** A log whose end was zeroed looks like a shorter one, or like one with a torn write. */
+  private void requireDurableEnd(Segment segment) throws IOException {
+    DurableEnd known = DurableEnd.read(config);
+    long end = segment.header().firstPosition() + offset;
+    String loss = known == null ? null : known.lossAfter(segment.header(), groups.bootEpoch(), end);
+    if (loss != null) {
+      throw damage(segment, offset, loss);
+    }
   }
 
   private void zero(long from, long to) throws IOException {

@@ -9,6 +9,7 @@ import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.format.BlockHeader;
 import dev.balsa.raft.wal.format.Damage;
+import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.format.StoredSnapshot;
 import dev.balsa.raft.wal.fs.FileSystem;
@@ -20,6 +21,7 @@ import dev.balsa.raft.wal.log.StateCopies;
 import dev.balsa.raft.wal.recovery.SalvagedHeaders.Found;
 import dev.balsa.raft.wal.recovery.SegmentScanner.Kind;
 import dev.balsa.raft.wal.segment.DataDirectory;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Findings;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.SegmentTable;
@@ -66,6 +68,9 @@ public final class Salvage {
 
   private final List<Found> files;
   private final SalvagedOwner owner;
+  private final RecordCopyFinder finder;
+  private final RecordCopies recent = new RecordCopies();
+  private final SalvagedEnd end;
   private @Nullable String doubt;
 
   // Of the segment that is being read.
@@ -77,8 +82,11 @@ public final class Salvage {
   /** Whether the state at the start of the next segment follows from what was read. */
   private boolean isContinuous;
 
-  private Salvage(WalConfig config, List<StoredSnapshot> snapshots, List<Found> files) {
+  private Salvage(
+      WalConfig config, List<StoredSnapshot> snapshots, List<Found> files, SalvagedEnd end) {
     this.config = config;
+    this.end = end;
+    this.finder = new RecordCopyFinder(config, files);
     this.snapshots = snapshots;
     this.files = files;
     this.owner = new SalvagedOwner(config, files, snapshots, salvaged);
@@ -97,7 +105,9 @@ public final class Salvage {
       WalException refusal,
       @Nullable LogIdentity expected)
       throws IOException {
-    Salvage salvage = new Salvage(config, snapshots, SalvagedHeaders.read(config));
+    DurableEnd recorded = DurableEnd.read(config);
+    List<Found> files = SalvagedHeaders.read(config, recorded);
+    Salvage salvage = new Salvage(config, snapshots, files, new SalvagedEnd(config, recorded));
     salvage.owner.requireOneLog(refusal, expected);
     if (refusal.getCause() instanceof RuntimeException) {
       // Recovery checks more than the replay here, which has to allow for gaps.
@@ -108,6 +118,9 @@ public final class Salvage {
       salvage.doubt("no segment header says whose log this is");
     }
     if (salvage.doubt == null) {
+      salvage.doubt = salvage.doubtAboutEnd();
+    }
+    if (salvage.doubt == null) {
       salvage.doubt = salvage.salvaged.settle(snapshots);
     }
     if (salvage.doubt != null) {
@@ -116,6 +129,12 @@ public final class Salvage {
     DataDirectory.requireIdentity(config, salvage.newest(), expected);
     salvage.conclude(refusal);
     return salvage;
+  }
+
+  private @Nullable String doubtAboutEnd() {
+    SegmentHeader last = newest();
+    return end.doubt(
+        last, salvaged.statedBootEpoch(), last.firstPosition() + offset, isChainKnown, digest);
   }
 
   private void readAll() throws IOException {
@@ -177,17 +196,48 @@ public final class Salvage {
         report(file, offset, "the footer is missing or corrupt");
         return;
       }
+      boolean isLast = next == null;
+      boolean isTorn = isLast && kind != Kind.END && kind != Kind.GAP && scanner.isTorn(offset);
+      boolean isTail = isTorn || (isLast && kind == Kind.END);
+      if ((kind != Kind.BATCH || isTorn) && restore(file, header, scanner, kind, isTail)) {
+        continue;
+      }
       if (kind == Kind.END) {
-        endWithoutFooter(file, scanner, next == null);
+        endWithoutFooter(file, header, scanner, isLast);
         return;
       }
-      if (next == null && kind != Kind.GAP && scanner.isTorn(offset)) {
+      if (isTorn) {
         unfinished.add(file.path());
         return;
       }
       readBatch(file, header, scanner, kind);
       offset = scanner.end();
     }
+  }
+
+  /**
+   * Replays the batches of the corrupt part at {@link #offset} from the copies of their records, as
+   * far as there are any; false if there is none for the first.
+   *
+   * @param isTail whether no intact block follows, so that only the end file can have copies
+   */
+  private boolean restore(
+      Found file, SegmentHeader header, SegmentScanner scanner, Kind kind, boolean isTail)
+      throws IOException {
+    long begin = offset;
+    long partEnd = kind == Kind.END ? header.segmentBytes() : scanner.end();
+    boolean hasBlock = kind == Kind.BATCH || kind == Kind.LOST_BATCH;
+    while (offset < partEnd) {
+      long position = header.firstPosition() + offset;
+      RecordCopies.Copy copy =
+          isTail ? end.copyAt(header, salvaged.statedBootEpoch(), position) : finder.find(position);
+      if (copy == null || !scanner.restore(offset, copy, hasBlock)) {
+        break;
+      }
+      readBatch(file, header, scanner, Kind.BATCH);
+      offset = scanner.end();
+    }
+    return offset > begin;
   }
 
   /** A head only repeats what came before, so losing one is no gap of its own. */
@@ -238,6 +288,7 @@ public final class Salvage {
       }
       scanner.replaceBatch(rebuilt);
     }
+    scanner.copyRecordsTo(recent);
     replay(file, scanner, false);
   }
 
@@ -265,14 +316,16 @@ public final class Salvage {
     }
   }
 
-  private void endWithoutFooter(Found file, SegmentScanner scanner, boolean isLast)
-      throws IOException {
+  private void endWithoutFooter(
+      Found file, SegmentHeader header, SegmentScanner scanner, boolean isLast) throws IOException {
     String problem = isLast ? scanner.problem() : "the end of the segment is unreadable";
     if (problem != null) {
       report(file, offset, problem);
     }
     isContinuous = false;
-    if (isLast && scanner.mayHideBatch(offset)) {
+    if (isLast
+        && scanner.mayHideBatch(offset)
+        && !end.isExactly(header, salvaged.statedBootEpoch(), header.firstPosition() + offset)) {
       doubt("the end of " + file.path() + " is unreadable");
     }
   }
@@ -374,6 +427,7 @@ public final class Salvage {
     // As in Recovery: a name that was found may not be durable yet.
     fileSystem.syncDirectory(config.directory());
     Segment last = segments.newest();
+    writer.recordCopies().addAll(recent);
     writer.resume(last.header(), fileSystem.open(last.path()), offset, batches, digest);
     writer.urgent(true);
     salvaged.restore(groups, writer, records, segments.isRetiring(last));

@@ -9,6 +9,8 @@ import dev.balsa.raft.wal.format.BlockType;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
+import dev.balsa.raft.wal.segment.DurableEnd;
+import dev.balsa.raft.wal.segment.FormerClusters;
 import dev.balsa.raft.wal.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the headers of all segments, and rebuilds a corrupt one from the blocks in its file and the
- * identity in the other headers.
+ * identity in the other headers or in the end file.
  */
 @NullMarked
 final class SalvagedHeaders {
@@ -46,7 +48,7 @@ final class SalvagedHeaders {
   private SalvagedHeaders() {}
 
   /** All segment files, oldest first. */
-  static List<Found> read(WalConfig config) throws IOException {
+  static List<Found> read(WalConfig config, @Nullable DurableEnd end) throws IOException {
     List<Found> found = new ArrayList<>();
     SegmentHeader intact = null;
     for (String name : config.fileSystem().list(config.directory())) {
@@ -58,7 +60,7 @@ final class SalvagedHeaders {
     }
     for (int i = 0; i < found.size(); i++) {
       if (found.get(i).header == null) {
-        found.set(i, rebuild(config, found.get(i).path, intact));
+        found.set(i, rebuild(config, found.get(i).path, intact, found, end));
       }
     }
     return found;
@@ -89,7 +91,12 @@ final class SalvagedHeaders {
     return new Found(path, null, 0, false, null);
   }
 
-  private static Found rebuild(WalConfig config, Path path, @Nullable SegmentHeader intact)
+  private static Found rebuild(
+      WalConfig config,
+      Path path,
+      @Nullable SegmentHeader intact,
+      List<Found> others,
+      @Nullable DurableEnd end)
       throws IOException {
     ByteBuffer bytes;
     long size;
@@ -98,6 +105,79 @@ final class SalvagedHeaders {
       bytes = ByteBuffer.allocate((int) Math.min(size, PROBE_BYTES));
       SegmentScanner.load(file, bytes, 0, MIN_SECTOR_BYTES);
     }
+    SegmentHeader copy = end == null ? null : end.segment();
+    // An offline recovery by a release that ignores the end file changes only the cluster id.
+    if (copy != null
+        && copy.number() == number(path)
+        && copy.segmentBytes() == size
+        && !FormerClusters.read(config).contains(copy.clusterId())
+        && holdsBatchOf(copy, bytes)) {
+      return new Found(path, copy, copy.mask(), false, "the header is corrupt");
+    }
+    Found found = fromFirstBlock(path, bytes, size, intact);
+    for (int i = 0; found.header == null && i < others.size(); i++) {
+      SegmentHeader header = nextTo(others.get(i), number(path), size);
+      if (header != null && holdsBatchOf(header, bytes)) {
+        found = new Found(path, header, others.get(i).mask, true, "the header is corrupt");
+      }
+    }
+    return found;
+  }
+
+  /** The layout that a segment would have beside this one; null if they are not neighbors. */
+  private static @Nullable SegmentHeader nextTo(Found other, long number, long size) {
+    SegmentHeader known = other.header;
+    if (known == null
+        || other.isRebuilt
+        || Math.abs(known.number() - number) != 1
+        || size % known.sectorBytes() != 0
+        || size > Integer.MAX_VALUE) {
+      return null;
+    }
+    long first = known.number() < number ? known.endPosition() : known.firstPosition() - size;
+    return first < 0 ? null : layout(known, known.sectorBytes(), number, size, first);
+  }
+
+  /** Whether both blocks of a batch confirm the position, sector size and mask of this header. */
+  private static boolean holdsBatchOf(SegmentHeader header, ByteBuffer bytes) {
+    Checksums checksums = new Checksums();
+    BlockHeader block = new BlockHeader();
+    BlockHeader trailer = new BlockHeader();
+    int sector = header.sectorBytes();
+    long first = header.firstPosition();
+    for (int at = sector; at + sector <= bytes.limit(); at += sector) {
+      if (block.parse(bytes, at, header.mask(), first + at, checksums) == BlockHeader.Verdict.VALID
+          && block.type == BlockType.BATCH) {
+        long last = at + batchBytes(block, sector) - sector;
+        if (last + sector <= bytes.limit()
+            && trailer.parse(bytes, (int) last, header.mask(), first + last, checksums)
+                == BlockHeader.Verdict.VALID
+            && trailer.isTrailerOf(block)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static SegmentHeader layout(
+      @Nullable SegmentHeader owner, int sector, long number, long size, long firstPosition) {
+    return new SegmentHeader(
+        sector,
+        owner == null ? 0 : owner.clusterId(),
+        owner == null ? 0 : owner.memberId(),
+        owner == null ? 0 : owner.incarnation(),
+        number,
+        (int) size,
+        firstPosition,
+        0,
+        0,
+        1,
+        2 * sector);
+  }
+
+  private static Found fromFirstBlock(
+      Path path, ByteBuffer bytes, long size, @Nullable SegmentHeader intact) {
     Checksums checksums = new Checksums();
     BlockHeader block = new BlockHeader();
     BlockHeader trailer = new BlockHeader();
@@ -128,19 +208,7 @@ final class SalvagedHeaders {
       if (!isConfirmed) {
         break;
       }
-      SegmentHeader header =
-          new SegmentHeader(
-              sector,
-              intact == null ? 0 : intact.clusterId(),
-              intact == null ? 0 : intact.memberId(),
-              intact == null ? 0 : intact.incarnation(),
-              number(path),
-              (int) size,
-              first,
-              0,
-              0,
-              1,
-              2 * sector);
+      SegmentHeader header = layout(intact, sector, number(path), size, first);
       return new Found(path, header, mask, true, "the header is corrupt");
     }
     return new Found(path, null, 0, false, "the header is corrupt and cannot be rebuilt");

@@ -10,6 +10,7 @@ import dev.balsa.raft.wal.format.BlockType;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.Payloads;
+import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.RecordReader;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
@@ -17,6 +18,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -195,6 +198,66 @@ final class SegmentScanner {
   /** Puts rebuilt bytes in the place of a {@link Kind#LOST_BATCH}. */
   void replaceBatch(ByteBuffer rebuilt) {
     batch = rebuilt;
+  }
+
+  /**
+   * Reads the batch at {@code offset} with a copy in the place of its records. Afterwards it is a
+   * {@link Kind#BATCH}. False, and nothing has changed, if the copy is not of this batch.
+   *
+   * @param hasBlock whether {@link #block} is this batch's
+   */
+  boolean restore(long offset, RecordCopies.Copy copy, boolean hasBlock) throws IOException {
+    BlockHeader restored = new BlockHeader();
+    restored.type = BlockType.BATCH;
+    restored.position = copy.position();
+    restored.dataBytes = copy.dataBytes();
+    restored.recordBytes = copy.records().limit();
+    restored.recordsCrc = checksums.of(copy.records(), 0, restored.recordBytes);
+    long bytes = copy.batchBytes(sector);
+    // Other records could hold another vote, or hide a truncation.
+    if (bytes > limit - offset || (hasBlock && restored.chainedTo(0) != block.chainedTo(0))) {
+      return false;
+    }
+    ByteBuffer content = load(offset, (int) bytes);
+    content.put(BlockHeader.BYTES + copy.dataBytes(), copy.records(), 0, restored.recordBytes);
+    for (records.begin(content, restored); records.next(); ) {
+      // Only to find a malformed record before any is replayed.
+    }
+    if (records.isStrange()) {
+      throw Damage.newer(path + " holds at byte " + offset, records.problem());
+    }
+    if (records.problem() != null) {
+      return false;
+    }
+    block = restored;
+    batch = content;
+    end = offset + bytes;
+    problem = "a batch is corrupt; its records were restored from their copy";
+    return true;
+  }
+
+  /** Adds the records of a {@link Kind#BATCH}. */
+  void copyRecordsTo(RecordCopies copies) {
+    copies.add(block, batch);
+  }
+
+  /**
+   * The copies in the first trailer from this offset on that has intact ones; {@link #block} is
+   * then that trailer. Empty if there is none.
+   */
+  SortedMap<Long, RecordCopies.Copy> nextCopies(long offset) throws IOException {
+    for (long at = findBlock(block, offset); at >= 0; at = findBlock(block, at + sector)) {
+      // Recovery never discards a batch with an intact trailer, so these copies are not of batches
+      // that were overwritten later.
+      if (block.type == BlockType.TRAILER) {
+        SortedMap<Long, RecordCopies.Copy> copies =
+            RecordCopies.read(load(at, sector), BlockHeader.BYTES, sector);
+        if (!copies.isEmpty()) {
+          return copies;
+        }
+      }
+    }
+    return new TreeMap<>();
   }
 
   /** Shows the records of a {@link Kind#BATCH}. */

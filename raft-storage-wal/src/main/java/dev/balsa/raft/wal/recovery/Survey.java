@@ -20,6 +20,7 @@ import dev.balsa.raft.wal.inspect.LogRecord;
 import dev.balsa.raft.wal.inspect.SegmentReport;
 import dev.balsa.raft.wal.log.GroupLog;
 import dev.balsa.raft.wal.log.Groups;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.SegmentReader;
 import dev.balsa.raft.wal.segment.SegmentReader.Found;
@@ -91,6 +92,28 @@ public final class Survey {
       try (StorageFile file = config.fileSystem().openForReading(files.get(i))) {
         read(files.get(i), file, segments.isEmpty(), mayEndOpen);
       }
+    }
+    checkDurableEnd();
+  }
+
+  private void checkDurableEnd() throws IOException {
+    DurableEnd recorded = DurableEnd.read(config);
+    if (recorded == null || segments.isEmpty()) {
+      return;
+    }
+    SegmentReport last = segments.get(segments.size() - 1);
+    long end = last.usedBytes();
+    String loss = recorded.lossAfter(newest, bootEpoch(), newest.firstPosition() + end);
+    boolean isReported =
+        damage.stream()
+            .anyMatch(
+                bad ->
+                    bad.file.equals(last.file())
+                        ? bad.to > end
+                        : bad.file.compareTo(last.file()) > 0);
+    if (loss != null && !isReported) {
+      long to = Math.min(recorded.position() - newest.firstPosition(), newest.segmentBytes());
+      bad(last.file(), newest, end, to, loss);
     }
   }
 

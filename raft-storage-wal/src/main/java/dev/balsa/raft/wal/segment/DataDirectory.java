@@ -35,7 +35,9 @@ public final class DataDirectory {
     if (names.stream().anyMatch(Segment::isSegmentName)) {
       return true;
     }
-    if (names.contains(SNAPSHOTS) || names.contains(StateFile.NAME)) {
+    if (names.contains(SNAPSHOTS)
+        || names.contains(StateFile.NAME)
+        || names.contains(DurableEnd.NAME)) {
       // A member that started afresh here would have forgotten its votes and all it acknowledged.
       throw CorruptionErrors.create(
           config.directory()

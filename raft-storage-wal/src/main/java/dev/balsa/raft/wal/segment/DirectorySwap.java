@@ -112,6 +112,7 @@ public final class DirectorySwap {
         name ->
             Segment.isSegmentName(name)
                 || name.equals(FormerClusters.NAME)
+                || name.equals(DurableEnd.NAME)
                 || name.equals(StateFile.NAME));
     move(
         from.resolve(DataDirectory.SNAPSHOTS),

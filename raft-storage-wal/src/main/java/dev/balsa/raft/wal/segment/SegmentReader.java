@@ -8,6 +8,7 @@ import dev.balsa.raft.wal.format.BlockHeader.Verdict;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.Payloads;
+import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.RecordReader;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
@@ -196,6 +197,11 @@ public final class SegmentReader {
       return nothing(records.problem());
     }
     return Found.BATCH;
+  }
+
+  /** Adds the records of the batch that was found. */
+  public void copyRecordsTo(RecordCopies copies) {
+    copies.add(block, buffer);
   }
 
   /** Shows the records of the batch that was found; of commands without their data. */

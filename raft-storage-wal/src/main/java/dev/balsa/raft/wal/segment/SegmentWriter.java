@@ -6,6 +6,7 @@ import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.format.BlockHeader;
 import dev.balsa.raft.wal.format.BlockType;
 import dev.balsa.raft.wal.format.Checksums;
+import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.RecordWriter;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
@@ -50,6 +51,7 @@ public final class SegmentWriter {
   private final HeadSource heads;
   private final IoQueue io;
   private final Checksums checksums = new Checksums();
+  private final RecordCopies recordCopies = new RecordCopies();
   private final ArrayDeque<BatchBuffer> freeBuffers = new ArrayDeque<>();
 
   // The end of the log once everything planned is done.
@@ -127,6 +129,16 @@ public final class SegmentWriter {
   /** Where the next batch goes, in bytes from the start of the last segment. */
   public long offset() {
     return offset;
+  }
+
+  /** The digest of the chain of all batches that were planned. */
+  long digest() {
+    return digest;
+  }
+
+  /** What the next trailer repeats. Recovery adds the batches that it finds. */
+  public RecordCopies recordCopies() {
+    return recordCopies;
   }
 
   /** What the last segment has left for batches, in bytes. */
@@ -221,7 +233,7 @@ public final class SegmentWriter {
       release(full);
       return;
     }
-    ByteBuffer bytes = full.finish();
+    ByteBuffer bytes = full.finish(recordCopies);
     long begin = offset;
     digest = full.chainedTo(digest);
     batches++;
@@ -370,6 +382,7 @@ public final class SegmentWriter {
     ByteBuffer headerBytes = ByteBuffer.allocateDirect(planned.sectorBytes());
     planned.write(headerBytes, 0, checksums);
     ByteBuffer headBytes = head.finish();
+    recordCopies.writeToTrailer(headBytes, planned.sectorBytes());
     io.add(() -> next = kept == null ? spares.take(planned.segmentBytes()) : spares.open(kept));
     io.add(() -> write(next.file(), headerBytes, 0));
     io.add(() -> write(next.file(), headBytes, planned.sectorBytes()));

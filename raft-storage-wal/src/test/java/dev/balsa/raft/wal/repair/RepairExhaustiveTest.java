@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.spi.StateLostException;
+import dev.balsa.raft.wal.EarlierRelease;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -91,6 +93,13 @@ class RepairExhaustiveTest {
   /** The sectors, as file and offset, whose loss makes the log lose its state. */
   private static Set<String> fatalSectors(RecordedLog log) throws IOException {
     log.wal.close();
+    Set<String> fatal = fatalSectors(log, Result.MARKED);
+    EarlierRelease.strip(log.disk(), SECTOR);
+    fatal.addAll(fatalSectors(log, Result.MARKED));
+    return fatal;
+  }
+
+  private static Set<String> fatalSectors(RecordedLog log, Result forbidden) throws IOException {
     Set<String> fatal = new TreeSet<>();
     for (Path file : RecordedLog.files(log.disk(), ".wal")) {
       int end = Math.min(usedBytes(log.disk(), file) + 3 * SECTOR, log.config.segmentBytes());
@@ -99,7 +108,7 @@ class RepairExhaustiveTest {
           SimulatedFileSystem disk = log.disk().copy();
           fault.apply(disk, file, at);
           Result result = check(log, disk, fault + " in " + file + " at " + at);
-          assertThat(result).isNotEqualTo(Result.MARKED);
+          assertThat(result).isNotEqualTo(forbidden);
           if (result == Result.LOST) {
             fatal.add(file + " " + at);
           }
@@ -186,11 +195,48 @@ class RepairExhaustiveTest {
   }
 
   @Test
-  void severalFaultsNeverYieldWrongOrMissingState() throws IOException {
+  @Tag("W35")
+  void noBadSectorLosesTheState() throws IOException {
+    for (int seed = 0; seed < Integer.getInteger("repair.histories", 4); seed++) {
+      assertThat(fatalSectors(randomHistory(new Random(seed)), Result.LOST)).isEmpty();
+    }
+  }
+
+  @Test
+  @Tag("W34")
+  @Tag("W35")
+  void holesOfAnyLengthNeverYieldWrongOrMissingState() throws IOException {
     List<Result> results = new ArrayList<>();
     for (int seed = 0; seed < Integer.getInteger("repair.seeds", 30); seed++) {
       Random random = new Random(seed);
       RecordedLog log = randomHistory(random);
+      List<Path> files = RecordedLog.files(log.disk(), ".wal");
+      for (int trial = 0; trial < 25; trial++) {
+        SimulatedFileSystem disk = log.disk().copy();
+        Path file = files.get(trial % 2 == 0 ? files.size() - 1 : random.nextInt(files.size()));
+        int from = random.nextInt(usedBytes(disk, file));
+        int to = Math.min(from + random.nextInt(40 * SECTOR), disk.bytes(file).length);
+        Fault fault = List.of(Fault.ZEROS, Fault.GARBAGE, Fault.UNREADABLE).get(random.nextInt(3));
+        for (int at = from; at < to; at += SECTOR) {
+          fault.apply(disk, file, at);
+        }
+        String what = "seed " + seed + ": " + fault + " in " + file + " from " + from + " to " + to;
+        results.add(check(log, disk, what));
+      }
+    }
+    assertThat(results).contains(Result.values());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void severalFaultsNeverYieldWrongOrMissingState(boolean hasCopies) throws IOException {
+    List<Result> results = new ArrayList<>();
+    for (int seed = 0; seed < Integer.getInteger("repair.seeds", 30); seed++) {
+      Random random = new Random(seed);
+      RecordedLog log = randomHistory(random);
+      if (!hasCopies) {
+        EarlierRelease.strip(log.disk(), SECTOR);
+      }
       List<Path> files = RecordedLog.files(log.disk(), ".wal");
       for (int trial = 0; trial < 25; trial++) {
         SimulatedFileSystem disk = log.disk().copy();
@@ -209,7 +255,8 @@ class RepairExhaustiveTest {
         results.add(check(log, disk, "seed " + seed + ": " + faults));
       }
     }
-    assertThat(results).contains(Result.values());
+    assertThat(results).contains(Result.OPENED, Result.MARKED);
+    assertThat(hasCopies || results.contains(Result.LOST)).isTrue();
   }
 
   @ParameterizedTest
@@ -222,6 +269,34 @@ class RepairExhaustiveTest {
     log.corrupt(Fault.FLIP, 1, log.groups.get(1L).last());
     log.corrupt(Fault.ZEROS, 2, 1);
     Fault.GARBAGE.apply(log.disk(), RecordedLog.files(log.disk(), ".wal").get(0), 0);
+    for (CrashMode mode : CrashMode.values()) {
+      int step = 0;
+      while (crashes(log, mode, step)) {
+        step++;
+      }
+      assertThat(step).isGreaterThan(15);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Tag("W34")
+  @Tag("W35")
+  void aCrashAtAnyStepOfFillingAHoleLosesNothing(boolean isAtTheEnd) throws IOException {
+    RecordedLog log = compacted(65_536);
+    log.append(1, 2, 300, true);
+    long first = log.groups.get(1L).last();
+    log.vote(2, 1);
+    log.append(2, 2, 30, true);
+    if (!isAtTheEnd) {
+      log.append(1, 1, 30, true);
+    }
+    log.wal.close();
+    Map.Entry<Path, Integer> from = log.find(1, first);
+    int to = log.find(2, log.groups.get(2L).last()).getValue() + 2 * SECTOR;
+    for (int at = from.getValue() / SECTOR * SECTOR; at < to / SECTOR * SECTOR; at += SECTOR) {
+      Fault.ZEROS.apply(log.disk(), from.getKey(), at);
+    }
     for (CrashMode mode : CrashMode.values()) {
       int step = 0;
       while (crashes(log, mode, step)) {

@@ -17,6 +17,7 @@ import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateLostException;
 import dev.balsa.raft.spi.StorageFinding;
+import dev.balsa.raft.wal.EarlierRelease;
 import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -59,8 +60,10 @@ class RepairTest {
     return log;
   }
 
+  /** What a start finds in this log if no copy of the lost records is left. */
   private static StateLostException lost(RecordedLog log) throws IOException {
     log.wal.close();
+    EarlierRelease.strip(log.disk(), RecordedLog.SECTOR);
     Map<Path, Integer> before = new TreeMap<>();
     RecordedLog.files(log.disk(), ".wal")
         .forEach(file -> before.put(file, Arrays.hashCode(log.disk().bytes(file))));
@@ -217,6 +220,7 @@ class RepairTest {
     log.commit(1);
     log.snapshot(1, 100);
     log.wal.close();
+    EarlierRelease.strip(log.disk(), RecordedLog.SECTOR);
     Map.Entry<Path, Integer> last = log.find(1, 3);
     for (int at = 5 * RecordedLog.SECTOR; at < last.getValue(); at += RecordedLog.SECTOR) {
       Fault.GARBAGE.apply(log.disk(), last.getKey(), at);
@@ -476,6 +480,8 @@ class RepairTest {
             "group 1: corrupt entries: 1, from index 4 to 4",
             "group 1: the snapshot at index 3 is missing");
     Fault.ZEROS.apply(log.disk(), last.getKey(), last.getValue());
+    assertThat(inspector.forecastRepair().outcome()).isEqualTo(RepairForecast.Outcome.NEEDS_PEERS);
+    EarlierRelease.strip(log.disk(), RecordedLog.SECTOR);
     assertThat(inspector.forecastRepair().outcome()).isEqualTo(RepairForecast.Outcome.STATE_LOST);
     assertThat(RecordedLog.files(log.disk(), ".wal")).containsExactly(last.getKey());
   }

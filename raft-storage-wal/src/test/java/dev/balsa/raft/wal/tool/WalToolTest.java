@@ -17,6 +17,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.RandomAccessFile;
@@ -218,6 +219,10 @@ class WalToolTest {
     byte[] bytes = Files.readAllBytes(last);
     Arrays.fill(bytes, (int) at + SECTOR, (int) at + 2 * SECTOR, (byte) 0);
     Files.write(last, bytes);
+    assertThat(wal("verify", log.toString())).isEqualTo(1);
+    assertThat(out).contains("damaged: " + last, "the end of the log is corrupt or missing");
+    // After a crash the end file does not cover the write that was cut short.
+    Files.delete(log.resolve(DurableEnd.NAME));
     assertThat(wal("verify", log.toString())).isZero();
     assertThat(out)
         .contains("on start: the log opens. 512 bytes of a write that a crash cut short")

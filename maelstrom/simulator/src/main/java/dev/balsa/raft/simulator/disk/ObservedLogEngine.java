@@ -263,6 +263,11 @@ public final class ObservedLogEngine implements LogEngine {
   }
 
   @Override
+  public void recordDurableEnd() {
+    delegate.recordDurableEnd();
+  }
+
+  @Override
   public List<StorageFinding> drainFindings() {
     return delegate.drainFindings();
   }
