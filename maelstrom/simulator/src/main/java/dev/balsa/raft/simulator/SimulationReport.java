@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
 import java.util.Collections;
 import java.util.List;
@@ -60,6 +61,21 @@ public record SimulationReport(
     return marks.getOrDefault(Marks.UNDECIDED, 0L);
   }
 
+  /**
+   * In how many seeds a promise was not checked, by reason. Each reason is a limit of the library
+   * that the manual names. A seed can have several.
+   */
+  public SortedMap<String, Long> excused() {
+    SortedMap<String, Long> reasons = new TreeMap<>();
+    marks.forEach(
+        (mark, count) -> {
+          if (mark.startsWith(Excuse.PREFIX)) {
+            reasons.put(mark.substring(Excuse.PREFIX.length()), count);
+          }
+        });
+    return Collections.unmodifiableSortedMap(reasons);
+  }
+
   /** These runs and one more. */
   public SimulationReport plus(SeedResult result) {
     SortedMap<String, Long> all = new TreeMap<>(faults);
@@ -86,7 +102,7 @@ public record SimulationReport(
     return String.format(
         Locale.ROOT,
         "%,d seeds, %,d vacuous%s, %.2f virtual hours, %,d events: %,d acknowledged proposals, %,d"
-            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults",
+            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s",
         seeds,
         vacuous,
         undecided() == 0 ? "" : " (" + undecided() + " undecided: history not fully checked)",
@@ -98,6 +114,7 @@ public record SimulationReport(
         unknown,
         leaders,
         crashes,
-        faults.values().stream().mapToLong(Long::longValue).sum());
+        faults.values().stream().mapToLong(Long::longValue).sum(),
+        excused().isEmpty() ? "" : "; excused seeds: " + excused());
   }
 }

@@ -35,6 +35,7 @@ class RepairTest {
             RepairMark.SNAPSHOT_REPAIRED.toString(),
             RepairMark.STATE_REPAIRED.toString(),
             RepairMark.QUORUM_CORRUPT.toString(),
+            RepairMark.FULL_AT_FINDING.toString(),
             RepairMark.SET_ASIDE.toString());
   }
 

@@ -88,7 +88,9 @@ public final class Candidacy implements Checker {
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof RequestVoteResponse vote
         && view.cause() instanceof RequestVote request) {
-      requireFair(member, view, request, vote.granted());
+      if (vote.granted() || !(view.isRivalFounder(request) || Replies.isNotice(request, vote))) {
+        requireFair(member, view, request, vote.granted());
+      }
     } else if (message instanceof TimeoutNow order) {
       requireHeir(member, view, order.to());
     } else if (message instanceof Heartbeat && hasOutstayed(view)) {

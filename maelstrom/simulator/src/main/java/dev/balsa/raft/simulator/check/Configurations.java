@@ -82,7 +82,7 @@ public final class Configurations implements Checker {
     if (next.id().index() > committed.id().index()) {
       uncommitted.put(next.id(), next);
     }
-    if (before.isLeader() && !before.hasCommittedInTerm()) {
+    if (before.isLeader() && !before.hasCommittedInTerm() && !isFounding(previous, next)) {
       // An earlier leader may have left a change that this one never saw, on a quorum of its own.
       verdict.violated(
           Property.CONFIGURATIONS,
@@ -93,6 +93,13 @@ public final class Configurations implements Checker {
           Property.CONFIGURATIONS,
           member + " began " + next.id() + " while " + previous.id() + " was not committed");
     }
+  }
+
+  /** A new group's first entry only adds the founding id, so no quorum changes. */
+  private static boolean isFounding(Membership previous, Membership next) {
+    return next.id().index() == 1
+        && !next.founding().isNone()
+        && next.equals(previous.withFounding(next.founding()).at(next.id()));
   }
 
   @Override

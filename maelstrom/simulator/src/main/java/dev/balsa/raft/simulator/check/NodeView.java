@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.check;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.trace.TraceEvent;
@@ -45,6 +46,9 @@ public final class NodeView implements TraceSink {
   /** The tick at which it was last asked to hand over. */
   private long transferAskedAt;
 
+  /** The committed founding that a peer last named while this log lacked it. */
+  private Founding reportedFounding = Founding.NONE;
+
   private boolean awaitsRestore;
 
   /** Whether the member has declared its state corrupt, and has not been restored since. */
@@ -62,6 +66,9 @@ public final class NodeView implements TraceSink {
   private boolean onRoutine(TraceEvent event) {
     if (event instanceof TraceEvent.Received received) {
       cause = received.message();
+      if (cause.route().isFounded() && !cause.route().founding().equals(membership.founding())) {
+        reportedFounding = cause.route().founding();
+      }
     } else if (event instanceof TraceEvent.Ticked ticked) {
       cause = null;
       ticks += ticked.ticks();
@@ -167,6 +174,21 @@ public final class NodeView implements TraceSink {
         && leader != 0
         && request.from() != leader
         && !request.leadershipTransfer();
+  }
+
+  /** Whether this is from a leader or candidate that could only found the group a second time. */
+  boolean isRivalFounder(Message message) {
+    Founding own = membership.founding();
+    Founding theirs = message.route().founding();
+    if (own.isCommittedAt(commit)) {
+      return theirs.isNone()
+          ? message instanceof RequestVote request && request.lastLog().index() == 0
+          : !theirs.equals(own);
+    }
+    return message instanceof RequestVote
+        && !message.route().isFounded()
+        && !reportedFounding.isNone()
+        && !reportedFounding.equals(theirs);
   }
 
   /** The last message that it took; null once a tick has passed, or a Ready was made. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.node.NodeOptions;
 
 /**
@@ -42,7 +43,7 @@ public final class Replies implements Checker {
     if (owed.get(member) != null) {
       verdict.violated(Property.PROGRESS, member + " has not answered " + owed.get(member));
     }
-    if (needsAnswer(before, message) && !member.mayAbstain()) {
+    if (needsAnswer(before, message) && !member.mayAbstain() && !before.isRivalFounder(message)) {
       owed.put(member, message);
     }
   }
@@ -62,7 +63,7 @@ public final class Replies implements Checker {
   @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     Message question = owed.get(member);
-    if (question == null || question.from() != message.to()) {
+    if (question == null || question.from() != message.to() || isNotice(question, message)) {
       return;
     }
     owed.put(member, null);
@@ -70,6 +71,14 @@ public final class Replies implements Checker {
       verdict.violated(
           Property.PROGRESS, member + " is in term " + view.term() + " and answers " + message);
     }
+  }
+
+  /** Whether this only shows the sender that its message has reached another incarnation. */
+  static boolean isNotice(Message question, Message answer) {
+    return answer instanceof RequestVoteResponse vote
+        && vote.term() == 0
+        && !vote.granted()
+        && !question.route().to().matches(vote.route().from());
   }
 
   /** A proposal or a read has ended, so many of the core's ticks after it was called. */

@@ -16,6 +16,7 @@ import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
@@ -49,6 +50,9 @@ public final class MemberRepair {
 
   /** The main group's entries that this run has reported as corrupt. */
   private List<IndexRange> reported = List.of();
+
+  /** This run has reported a finding, and asks for the proof that its log is not needed. */
+  private boolean isWithdrawn;
 
   // Of an older copy.
   private boolean isLetIn;
@@ -120,6 +124,7 @@ public final class MemberRepair {
 
   void onStarting() {
     reported = List.of();
+    isWithdrawn = false;
     wasShownLoss = false;
   }
 
@@ -146,6 +151,10 @@ public final class MemberRepair {
     if (status.kind() == RepairStatus.Kind.STATE && stage == Stage.EMPTIED) {
       stage = Stage.REPLACEMENT;
     }
+    isWithdrawn |=
+        status.kind() == RepairStatus.Kind.STATE
+            && status.group() == RepairStatus.ALL_GROUPS
+            && status.phase() != RepairStatus.Phase.REPAIRED;
     if (status.kind() == RepairStatus.Kind.ENTRIES && status.group() == Observed.GROUP) {
       reported = status.missing();
     }
@@ -179,7 +188,9 @@ public final class MemberRepair {
               && beat.term() >= view.term()
               && beat.commit().index() > view.lastIndex();
     } else if (event instanceof TraceEvent.Sent sent && isPromise(sent.message())) {
-      if (isOlderCopy() && wasShownLoss) {
+      if (isWithdrawn) {
+        violated("has reported that its directory is out of date, and says " + sent.message());
+      } else if (isOlderCopy() && wasShownLoss) {
         violated("was shown that it has lost entries, and says " + sent.message());
       } else if (!isIntact()
           && stage == Stage.REPLACEMENT
@@ -206,12 +217,13 @@ public final class MemberRepair {
   }
 
   /**
-   * * Whether this message must not leave. An older copy that is about to promise something was not
+   * Whether this message must not leave. An older copy that is about to promise something was not
    * detectable, and no safety is claimed for it. So the simulator empties its disk first.
    */
   boolean intercepts(Message message) {
     if (isOlderCopy() && isLetIn && isPromise(message)) {
       world.marks().on(RepairMark.COPY_UNDETECTABLE);
+      world.marks().on(Excuse.COPY_EMPTIED);
       mustBeEmptied = true;
     }
     return mustBeEmptied;

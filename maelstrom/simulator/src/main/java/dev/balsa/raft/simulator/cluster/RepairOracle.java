@@ -10,6 +10,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.disk.DiskContents;
 import java.util.ArrayList;
@@ -71,6 +72,7 @@ public final class RepairOracle {
       if (committed().featureLevel() == 0
           && !disk.corrupt().isEmpty()
           && sources.stream().noneMatch(source -> source.mayLead(disk))) {
+        world.marks().on(Excuse.LEVEL_0_ENTRIES);
         return false;
       }
     }

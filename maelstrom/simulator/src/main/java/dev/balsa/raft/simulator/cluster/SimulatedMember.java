@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -536,6 +537,10 @@ public final class SimulatedMember<R>
     if (repair.intercepts(message)) {
       crashing = true;
       world.scheduler().after(0, this::start);
+      return;
+    }
+    if (message instanceof LogCheck) {
+      // The host sends it, also for a group that is stopped or deleted.
       return;
     }
     if (group > Observed.GROUP) {

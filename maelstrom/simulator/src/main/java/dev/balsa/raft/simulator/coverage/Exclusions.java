@@ -48,6 +48,7 @@ final class Exclusions {
           PeerViolation.Kind.SECOND_LEADER,
           PeerViolation.Kind.ABSURD_TERM,
           PeerViolation.Kind.LOST_ENTRIES,
+          PeerViolation.Kind.OTHER_FOUNDING,
           PeerViolation.Kind.MALFORMED);
 
   private Exclusions() {}
@@ -66,6 +67,8 @@ final class Exclusions {
     boolean isForTheHost =
         type == MessageType.SLEEP
             || type == MessageType.HOST_HEARTBEAT
+            || type == MessageType.START_NOTICE
+            || type == MessageType.LOG_CHECK
             || type == MessageType.REPAIR_REQUEST
             || type == MessageType.CHANGE_MEMBERSHIP
             || type == MessageType.CHANGE_MEMBERSHIP_RESPONSE;

@@ -130,6 +130,9 @@ public final class Marks {
     for (RepairMark mark : RepairMark.values()) {
       names.add(mark.toString());
     }
+    for (Excuse excuse : Excuse.values()) {
+      names.add(excuse.toString());
+    }
     return List.copyOf(names);
   }
 
@@ -253,5 +256,10 @@ public final class Marks {
   /** This situation has come about. */
   public void on(RepairMark mark) {
     reached.set(OTHERS + EVENTS.size() + mark.ordinal());
+  }
+
+  /** This run is not held to a promise, for this reason. */
+  public void on(Excuse excuse) {
+    reached.set(NAMES.indexOf(excuse.toString()));
   }
 }

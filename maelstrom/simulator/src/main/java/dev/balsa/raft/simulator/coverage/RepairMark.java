@@ -19,6 +19,7 @@ public enum RepairMark {
   COPY_DETECTED("an older copy is detected"),
   LOST_ENTRIES("a leader learns of lost entries"),
   COPY_UNDETECTABLE("an older copy is undetectable"),
+  FULL_AT_FINDING("the disk is full when a finding must be stored"),
   QUORUM_LOST("no quorum keeps its state"),
   DATA_LOST("needed data survives nowhere");
 

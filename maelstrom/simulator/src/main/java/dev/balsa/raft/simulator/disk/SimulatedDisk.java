@@ -86,6 +86,12 @@ public final class SimulatedDisk {
 
   private boolean isSmall;
 
+  /** Whether the member has got through its start, which records itself in the state file. */
+  private boolean isStarted;
+
+  /** Called when the disk fills up under a write of the state file; null if it does not. */
+  private Runnable onFullAtFinding;
+
   /** The log's files with writes that were not synced, in this life or one before. */
   private final Set<Path> unsynced = new LinkedHashSet<>();
 
@@ -156,6 +162,17 @@ public final class SimulatedDisk {
     files.limitCapacity(files.usedBytes() + bytes);
   }
 
+  /** The disk fills up when a running member next stores its directory's state; null to cancel. */
+  public void fillAtFinding(Runnable onFull) {
+    onFullAtFinding = onFull;
+  }
+
+  /** Whether this I/O begins to store the state of the directory. */
+  public static boolean storesState(Operation operation, Path path) {
+    return operation == Operation.CREATE
+        && path.getFileName().toString().startsWith("member.state");
+  }
+
   /** From now on one write takes so many bytes at most. */
   public void limitWrites(int bytes) {
     files.limitWrites(bytes);
@@ -199,6 +216,12 @@ public final class SimulatedDisk {
       hasFailed = true;
       trace.note("error", member, operation.ordinal(), operation + " " + path);
       throw new IOException("Input/output error at " + operation + " " + path);
+    }
+    if (onFullAtFinding != null && isStarted && storesState(operation, path)) {
+      Runnable onFull = onFullAtFinding;
+      onFullAtFinding = null;
+      limitRoom(0);
+      onFull.run();
     }
     if (operation == Operation.OPEN || operation == Operation.CREATE) {
       countOpenFiles();
@@ -277,6 +300,7 @@ public final class SimulatedDisk {
             .withBootMarks(chance::nextLong)
             .withSpareExecutor(task -> later.accept(task, pace.drawSpare()));
     hasFailed = false;
+    isStarted = false;
     LogDirectory directory = Wal.in(config.withRepair(owner.repairs()), chance);
     if (!directory.isFormatted()) {
       directory.format(founders.clusterId(cluster), member);
@@ -309,6 +333,7 @@ public final class SimulatedDisk {
 
   /** The member runs, and has read everything that it needs. */
   public void onStarted() {
+    isStarted = true;
     ailments.remove(Ailment.TORN);
     if (owner.repairs()) {
       ailments.remove(Ailment.INCOMPLETE);

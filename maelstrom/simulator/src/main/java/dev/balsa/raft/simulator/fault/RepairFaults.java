@@ -8,9 +8,11 @@ import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.disk.Damage;
+import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -21,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class RepairFaults {
   private static final List<Damage> DAMAGES =
       List.of(Damage.ROT, Damage.ZEROED, Damage.UNREADABLE, Damage.REMOVED);
+
+  private static final long MAX_FULL_NANOS = 1_500_000_000;
 
   private RepairFaults() {}
 
@@ -112,6 +116,26 @@ public final class RepairFaults {
   public static Runnable corruptTransfers(World<?> world, SeededRandom chance) {
     world.network().corruptTransfers(() -> world.marks().on(RepairMark.CORRUPT_TRANSFER));
     return () -> world.network().corruptTransfers(null);
+  }
+
+  /** Each disk is full for a moment, just when its member has to store a finding. */
+  public static Runnable fullAtFinding(World<?> world, SeededRandom chance) {
+    List<SimulatedMember<?>> members = List.copyOf(world.members());
+    List<SimulatedDisk> full = new ArrayList<>();
+    for (SimulatedMember<?> member : members) {
+      SimulatedDisk disk = member.disk();
+      disk.fillAtFinding(
+          () -> {
+            world.marks().on(RepairMark.FULL_AT_FINDING);
+            world.trace().note("full", member.id(), "at a finding");
+            full.add(disk);
+            world.scheduler().after(chance.between(1, MAX_FULL_NANOS), disk::freeRoom);
+          });
+    }
+    return () -> {
+      members.forEach(member -> member.disk().fillAtFinding(null));
+      full.forEach(SimulatedDisk::freeRoom);
+    };
   }
 
   /** A member comes back with an empty disk. */

@@ -155,7 +155,8 @@ public enum FaultKind {
   CORRUPT_SNAPSHOT(often(), moment(), RepairFaults::corruptSnapshot),
   CORRUPT_FILE(often(), moment(), RepairFaults::corruptFile),
   ROLLBACK(often(), briefly(), RepairFaults::olderCopy),
-  CORRUPT_TRANSFERS(seldom(), briefly(), RepairFaults::corruptTransfers);
+  CORRUPT_TRANSFERS(seldom(), briefly(), RepairFaults::corruptTransfers),
+  FULL_AT_FINDING(often(), seconds(), RepairFaults::fullAtFinding);
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.disk.DiskContents;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
@@ -71,6 +72,7 @@ final class RepairOutcome {
     }
     for (SimulatedMember<?> member : voters) {
       if (hasSnapshot(member)) {
+        world.marks().on(Excuse.RESTORE_WITHDRAWN);
         member.crash(CrashMode.KEEP_ALL);
         member.start();
       }
@@ -111,7 +113,7 @@ final class RepairOutcome {
     return member.host().repairs().stream()
         .anyMatch(
             repair ->
-                repair.group() == Observed.GROUP
+                (repair.group() == Observed.GROUP || repair.group() == RepairStatus.ALL_GROUPS)
                     && repair.phase() == RepairStatus.Phase.BLOCKED
                     && (repair.kind() == RepairStatus.Kind.STATE || !repair.missing().isEmpty()));
   }

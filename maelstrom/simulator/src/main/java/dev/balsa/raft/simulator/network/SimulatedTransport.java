@@ -6,6 +6,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageCodec;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.simulator.check.Observed;
@@ -47,6 +48,11 @@ public final class SimulatedTransport implements Transport {
     private Frame beatFrame;
   }
 
+  private record Start(long epoch, long mark) {}
+
+  /** A connection that a peer has opened to this member. */
+  private record Incoming(Handshake handshake, SimulatedTransport from, long connection) {}
+
   private final Surroundings world;
   private final TransportOwner owner;
   private final MessageCodec codec;
@@ -54,8 +60,11 @@ public final class SimulatedTransport implements Transport {
   /** By id; null for who is none. */
   private final Peer[] peers = new Peer[(int) Observed.MAX_MEMBERS];
 
-  /** Whom this run has let in, by data directory: the latest start of each. */
-  private final TreeMap<Long, LogIdentity> met = new TreeMap<>();
+  /** By data directory: the latest start that has told this run that it votes or acknowledges. */
+  private final TreeMap<Long, Start> met = new TreeMap<>();
+
+  /** The latest connection of each member id. A copy of a directory dials from another address. */
+  private final TreeMap<Long, Incoming> incoming = new TreeMap<>();
 
   private LogIdentity self;
   private Listener listener;
@@ -115,6 +124,7 @@ public final class SimulatedTransport implements Transport {
   public void removePeer(long id) {
     peers[(int) id] = null;
     world.network().reset(id(), id);
+    disconnect(incoming.remove(id));
   }
 
   @Override
@@ -184,6 +194,12 @@ public final class SimulatedTransport implements Transport {
       return;
     }
     world.trace().note("receive", id(), frame.digest(), envelope.message());
+    if (envelope.message() instanceof StartNotice notice) {
+      met.merge(
+          notice.route().from().incarnation(),
+          new Start(notice.bootEpoch(), notice.bootMark()),
+          (seen, now) -> now.epoch > seen.epoch ? now : seen);
+    }
     listener.onMessage(envelope.group(), envelope.message());
   }
 
@@ -222,7 +238,7 @@ public final class SimulatedTransport implements Transport {
       return;
     }
     Handshake handshake = Handshake.of(self, listener, new MemberId(id, 0));
-    RefusedHandshake refused = remote.listener.onHandshake(handshake);
+    RefusedHandshake refused = remote.accept(handshake, this);
     if (refused != null) {
       HandshakeRefusal reason = refused.reason();
       world.trace().note("refused", id(), reason.ordinal(), "by m" + id + ": " + reason);
@@ -234,7 +250,7 @@ public final class SimulatedTransport implements Transport {
     if (self.clusterId() != remote.self.clusterId()) {
       owner.onStrangerLetIn(remote.id());
     }
-    owner.onLetIn(remote.owner.observed(), remote.isDeceivedBy(self, handshake.isReplacement()));
+    owner.onLetIn(remote.owner.observed(), remote.isDeceivedBy(self, handshake));
     Handshake late = world.network().staleReplies().after(handshake);
     RefusedHandshake ofEarlierRun = late == null ? null : remote.listener.onHandshake(late);
     if (ofEarlierRun != null) {
@@ -246,18 +262,64 @@ public final class SimulatedTransport implements Transport {
     peer.toldUnreachable = false;
   }
 
+  /** Decides on a handshake in the order of the real transport; null if it is accepted. */
+  private RefusedHandshake accept(Handshake handshake, SimulatedTransport from) {
+    if (handshake.clusterId() != self.clusterId()) {
+      return listener.refusalOfCluster(handshake.clusterId());
+    }
+    if (!handshake.isFor(self.member(), listener)) {
+      return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
+    }
+    RefusedHandshake refused = listener.onHandshake(handshake);
+    if (refused != null) {
+      return refused;
+    }
+    Incoming known = incoming.get(handshake.from().id());
+    if (isAlive(known) && handshake.yieldsTo(known.handshake)) {
+      return RefusedHandshake.of(HandshakeRefusal.ALREADY_CONNECTED);
+    }
+    if (known != null && known.from != from) {
+      disconnect(known);
+    }
+    long connection = world.network().connection(from.id(), id());
+    incoming.put(handshake.from().id(), new Incoming(handshake, from, connection));
+    return null;
+  }
+
+  private boolean isAlive(Incoming known) {
+    return known != null
+        && world.directory().find(known.from.id()) == known.from
+        && known.from.isOpen()
+        && known.connection == world.network().connection(known.from.id(), id());
+  }
+
+  private void disconnect(Incoming known) {
+    if (isAlive(known)) {
+      world.network().reset(known.from.id(), id());
+    }
+  }
+
   /**
    * Whether this member has let in who it should not have: it has seen a later start of that
    * directory, or its configuration names another one that this does not claim to replace.
    */
-  private boolean isDeceivedBy(LogIdentity peer, boolean isReplacement) {
-    LogIdentity seen = met.get(peer.member().incarnation());
-    Member named = owner.membership().member(peer.member().id());
-    if (seen == null || seen.bootEpoch() < peer.bootEpoch()) {
-      met.put(peer.member().incarnation(), peer);
-      return !isReplacement && named != null && !named.memberId().matches(peer.member());
+  private boolean isDeceivedBy(LogIdentity peer, Handshake handshake) {
+    if (handshake.stage() == Handshake.Stage.WITHDRAWN) {
+      // It only asks for its proof. MemberRepair checks that it promises nothing.
+      return false;
     }
-    return !seen.equals(peer);
+    Start start = new Start(peer.bootEpoch(), peer.bootMark());
+    Start seen = met.get(peer.member().incarnation());
+    Member named = owner.membership().member(peer.member().id());
+    if (seen == null || seen.epoch < start.epoch) {
+      if (handshake.stage() == Handshake.Stage.PARTICIPATING) {
+        met.put(peer.member().incarnation(), start);
+      }
+      return !handshake.isReplacement()
+          && named != null
+          && !named.memberId().matches(peer.member());
+    }
+    return !seen.equals(start);
   }
 
   /** Somebody who knows the cluster's id connects, and will send nothing. */

@@ -4,9 +4,10 @@ package dev.balsa.raft.simulator.tool;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 
-/** A campaign in figures, on one line. */
+/** A campaign in figures: one line, and one more for each reason for which seeds were excused. */
 final class Counts {
   private final SimulationReport report;
   private final double cpuSeconds;
@@ -36,7 +37,7 @@ final class Counts {
         Locale.ROOT,
         "seeds %d, violations 0, vacuous %d, undecided %d, virtual hours %.2f, CPU hours %.2f"
             + " (%.2f seeds/s, %.0f virtual s/s); acknowledged %d, reads %d, unknown %d, refused %d, leaders %d,"
-            + " crashes %d; marks reached %d of %d; faults: %s",
+            + " crashes %d; marks reached %d of %d; faults: %s%s",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -52,20 +53,19 @@ final class Counts {
         report.crashes(),
         marksReached(),
         expectedMarks.size(),
-        faults.isEmpty() ? "none" : faults);
+        faults.isEmpty() ? "none" : faults,
+        report.excused().entrySet().stream()
+            .map(reason -> "\nexcused in " + reason.getValue() + " seeds: " + reason.getKey())
+            .collect(Collectors.joining()));
   }
 
   /** For programs; names are in ASCII and need no escapes. */
   String json() {
-    String faults =
-        report.faults().entrySet().stream()
-            .map(kind -> "\"" + kind.getKey() + "\":" + kind.getValue())
-            .collect(Collectors.joining(",", "{", "}"));
     return String.format(
         Locale.ROOT,
         "{\"seeds\":%d,\"violations\":0,\"vacuous\":%d,\"undecided\":%d,\"virtualSeconds\":%.3f,"
             + "\"cpuSeconds\":%.3f,\"events\":%d,\"acknowledged\":%d,\"reads\":%d,\"unknown\":%d,"
-            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faults\":%s}",
+            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"excused\":%s,\"faults\":%s}",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -80,6 +80,13 @@ final class Counts {
         report.crashes(),
         marksReached(),
         expectedMarks.size(),
-        faults);
+        json(report.excused()),
+        json(report.faults()));
+  }
+
+  private static String json(Map<String, Long> counts) {
+    return counts.entrySet().stream()
+        .map(each -> "\"" + each.getKey() + "\":" + each.getValue())
+        .collect(Collectors.joining(",", "{", "}"));
   }
 }

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.coverage;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Why a run was not held to a promise. Each is a case that the library cannot make safe or live;
+ * the report counts the seeds, and the manual names the case.
+ */
+@NullMarked
+public enum Excuse {
+  COPY_EMPTIED("an undetectable older copy was emptied before it voted"),
+  LEVEL_0_ENTRIES("at feature level 0 no member that may lead has the corrupt entries"),
+  RESTORE_WITHDRAWN("a restart withdrew a restore request that no voter could answer");
+
+  /** Starts the name of each among the marks. */
+  public static final String PREFIX = "excused: ";
+
+  private final String reason;
+
+  Excuse(String reason) {
+    this.reason = reason;
+  }
+
+  /** Its name among the marks. */
+  @Override
+  public String toString() {
+    return PREFIX + reason;
+  }
+}
