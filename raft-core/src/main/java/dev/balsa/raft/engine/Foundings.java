@@ -117,7 +117,8 @@ public final class Foundings {
   }
 
   boolean needsAllVotes() {
-    return firstElection == FirstElection.ALL_FOUNDERS && isNew();
+    // ABSTAIN too: it may have been set during a campaign.
+    return firstElection != FirstElection.MAJORITY && isNew();
   }
 
   // ---------------------------------------------------------------- messages
@@ -169,7 +170,12 @@ public final class Foundings {
       return true;
     }
     boolean isFirst = theirs.isNone() && isNew() && request.lastLog().equals(raft.log().lastId());
-    return !isElectable(theirs) || (isFirst && firstElection == FirstElection.ABSTAIN);
+    if (isFirst && firstElection == FirstElection.ABSTAIN) {
+      // Answered, so that a transport that connects on demand finds the candidate reachable.
+      maybeNotify(request);
+      return true;
+    }
+    return !isElectable(theirs);
   }
 
   /**

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.durable.FileTally;
 import java.io.IOException;
@@ -9,8 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The machine directories of groups that are created and deleted at run time. */
 class DurableGroupsTest {
@@ -96,5 +100,49 @@ class DurableGroupsTest {
     }
     assertThat(machines.resolve("group-2")).doesNotExist();
     assertThat(machines.resolve("group-3")).exists();
+  }
+
+  private Path identityOf(long group) {
+    return machines.resolve("group-" + group).resolve("identity");
+  }
+
+  /** Leaves a tombstone for group 2, and a database with this identity in its place. */
+  private void deleteAndPlant(UnaryOperator<String> identity) throws IOException {
+    start();
+    settle(member.host.groupAsync(2, new FileTally(), ALONE));
+    String own = Files.readString(identityOf(2));
+    assertThat(settle(member.host.forceDeleteGroup(2))).isCompleted();
+    Files.createDirectories(identityOf(2).resolveSibling("data"));
+    if (identity.apply(own) != null) {
+      Files.writeString(identityOf(2), identity.apply(own));
+    }
+  }
+
+  @Test
+  void aHostDoesNotStartOnAnotherMembersDatabaseOfAGroupThatItDeleted() throws IOException {
+    deleteAndPlant(own -> own.replace("member 1", "member 2"));
+    assertThatThrownBy(this::start)
+        .hasMessageContainingAll("member 2", "machineDirectory", "Nothing was changed");
+    assertThat(identityOf(2).resolveSibling("data")).exists();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLeftoverOfAnotherIncarnationOrWithoutAnOwnerIsKept(boolean hasOwner) throws IOException {
+    deleteAndPlant(own -> hasOwner ? own.strip() + "f" : null);
+    start();
+    assertThat(settle(member.host.forceDeleteGroup(2))).isCompleted();
+    assertThat(identityOf(2).resolveSibling("data")).exists();
+  }
+
+  @Test
+  void anotherClustersDatabaseIsNotDeletedOnRequest() throws IOException {
+    start();
+    settle(member.host.groupAsync(2, new FileTally(), ALONE));
+    settle(member.host.stopGroup(2));
+    Files.writeString(identityOf(2), "another cluster");
+    assertThat(settle(member.host.forceDeleteGroup(2))).isCompletedExceptionally();
+    assertThat(member.host.isDeleted(2)).isFalse();
+    assertThat(identityOf(2)).hasContent("another cluster");
   }
 }

@@ -551,4 +551,58 @@ class LostStateTest {
     isHeld[0] = false;
     awaitRepair(lost);
   }
+
+  @Test
+  void anEmptiedMemberWithAFullDiskAbstainsAndIsRepairedLater() {
+    start(3, 1, true);
+    TestMember lost = cluster.follower();
+    empty(lost);
+    lost.disk.failStores(new IOException("No space left on device"));
+    cluster.start(lost.id);
+    cluster.tick(60);
+    assertThat(lost.fatal).isNull();
+    assertThat(lost.status().hardState().term()).as("it takes no message").isZero();
+    lost.disk.failStores(null);
+    awaitRepair(lost);
+    assertThat(lost.disk.directoryState().formerGroups()).containsExactly(1L);
+  }
+
+  @Test
+  void anOlderCopyWithAFullDiskStopsOnlyOnceItsFindingIsStored() {
+    start(3, 1, true);
+    TestMember copy = cluster.follower();
+    MemoryLogEngine backup = copy.disk.copy();
+    write("b");
+    copy.disk = backup;
+    restart(copy);
+    copy.disk.failStores(new IOException("No space left on device"));
+    cluster.tick(60);
+    assertThat(copy.fatal).isNull();
+    copy.disk.failStores(null);
+    assertThat(awaitRefusal(copy).isRepairedByRestart()).isTrue();
+    assertThat(copy.disk.directoryState().refusal()).isNotNull();
+  }
+
+  @Test
+  void anEmptiedMemberThatConnectsBeforeItsPeersHaveTheirGroupsIsRepaired() {
+    start(3, 2, true);
+    TestMember lost = cluster.member(3);
+    empty(lost);
+    for (long id = 1; id <= 2; id++) {
+      await(cluster.member(id).host.stopGroup(1));
+      await(cluster.member(id).host.stopGroup(2));
+    }
+    cluster.start(3);
+    cluster.tick(30);
+    assertThat(lost.disk.directoryState().isReplacement()).isFalse();
+    for (long id = 1; id <= 2; id++) {
+      for (long group = 1; group <= 2; group++) {
+        TestMember peer = cluster.member(id);
+        peer.nodes.put(
+            group, await(peer.host.groupAsync(group, new Tally(), Members.of(id + "=m" + id))));
+      }
+    }
+    awaitRepair(lost);
+    assertThat(lost.machine().commands()).containsExactly("a");
+  }
 }

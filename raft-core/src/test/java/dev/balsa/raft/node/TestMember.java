@@ -31,6 +31,7 @@ public final class TestMember implements NodeListener {
   final List<String> leaderEvents = new ArrayList<>();
   LongConsumer onReady = term -> {};
   Throwable fatal;
+  boolean requiresAllFounders;
 
   /** Whom it asks to be admitted, null if it is among the first members. */
   Members contacts;
@@ -55,6 +56,7 @@ public final class TestMember implements NodeListener {
             .transport(transport)
             .options(options)
             .listener(this)
+            .requireAllFounders(requiresAllFounders)
             .build();
     for (long group = 1; group <= groups; group++) {
       Tally machine = new Tally();

@@ -206,6 +206,21 @@ class LogReplacementTest {
     disk.flipBit(STATE, 4_096 * 8 + 100);
     try (Wal wal = Wal.open(config(disk))) {
       assertThat(wal.directoryState().finding()).contains("member.state is corrupt");
+      assertThat(wal.directoryState().needsProof()).isTrue();
+      wal.store(wal.directoryState().needingProof(false));
+    }
+    assertReplaced(disk.copy());
+  }
+
+  @Test
+  void aReadableLogStaysInPlaceUntilItsFindingHasAProof() throws IOException {
+    fill(3, 1, olderCopy().needingProof(true).onceRefused().superseded(List.of(4L, 9L)));
+    try (LogEngine log = repairing(disk).open()) {
+      assertThat(log.identity().member().incarnation()).isEqualTo(incarnation);
+      assertThat(log.directoryState().needsProof()).isTrue();
+      assertThat(log.directoryState().wasRefused()).isTrue();
+      assertThat(log.directoryState().supersededGroups()).containsExactly(4L, 9L);
+      log.store(log.directoryState().needingProof(false));
     }
     assertReplaced(disk.copy());
   }

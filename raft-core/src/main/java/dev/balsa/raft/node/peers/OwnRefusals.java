@@ -58,6 +58,9 @@ final class OwnRefusals {
   /** Whether a peer binds this id to another incarnation, although a group here binds this one. */
   private volatile boolean isDisputed;
 
+  /** Whether another member, or another incarnation, has answered at a peer's address. */
+  private volatile boolean hasMetOther;
+
   OwnRefusals(HostContext context, PeerDirectory peers, GroupTable<?> groups) {
     this.context = context;
     this.peers = peers;
@@ -73,6 +76,14 @@ final class OwnRefusals {
   /** Whether handshakes may pass although they name another incarnation. For any thread. */
   boolean isReplacement() {
     return isDisputed || context.directory.state().isReplacement();
+  }
+
+  /**
+   * Whether to accept peers that look for another incarnation of this member. Members of two
+   * foundings would otherwise refuse each other before either could see why. For any thread.
+   */
+  boolean hasMetOther() {
+    return hasMetOther;
   }
 
   /** For any thread. */
@@ -103,6 +114,9 @@ final class OwnRefusals {
   }
 
   void onRefused(long peer, RefusedHandshake refused) {
+    if (refused.reason() == HandshakeRefusal.NOT_FOR_ME) {
+      hasMetOther = true;
+    }
     if (refused.reason() == HandshakeRefusal.WRONG_INCARNATION
         || refused.reason() == HandshakeRefusal.WRONG_CLUSTER) {
       onEarlierFounding(peer, refused);

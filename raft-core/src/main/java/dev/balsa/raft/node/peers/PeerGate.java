@@ -318,7 +318,10 @@ public final class PeerGate implements Transport.Listener {
   public boolean mayBeReplacement() {
     // If its contacts are outdated, the leader's handshake is all that can name a peer to dial.
     // That peer's refusal then starts the repair; until then the core ignores its messages.
-    return isReplacement() || peers.mayNeedRepair() || context.directory.hasFinding();
+    return isReplacement()
+        || peers.mayNeedRepair()
+        || context.directory.hasFinding()
+        || ownRefusals.hasMetOther();
   }
 
   @Override

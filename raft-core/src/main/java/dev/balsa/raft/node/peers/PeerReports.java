@@ -48,8 +48,13 @@ public final class PeerReports {
   }
 
   /** Whether the peer can read a {@code StartNotice} and a {@code LogCheck}. */
-  public synchronized boolean statesStage(long id) {
+  synchronized boolean statesStage(long id) {
     return reports.getOrDefault(id, NONE).statesStage;
+  }
+
+  /** Whether the peer has connected, and cannot read those. */
+  public synchronized boolean lacksStage(long id) {
+    return reports.containsKey(id) && !statesStage(id);
   }
 
   /**

@@ -160,7 +160,7 @@ public final class LogProof {
     for (Claim claim : unproven.values()) {
       LogCheck query = queryOf(claim);
       for (Member member : claim.membership.members()) {
-        if (member.id() != query.from() && reports.statesStage(member.id())) {
+        if (member.id() != query.from() && !reports.lacksStage(member.id())) {
           Route route =
               new Route(
                   query.route().from(),

@@ -3,9 +3,13 @@ package dev.balsa.raft.node.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,5 +71,70 @@ class DurableRepairTest {
     awaitRepaired(longest);
     assertThat(longest.machine.calls).contains("install");
     cluster.awaitCaughtUp(behind);
+  }
+
+  @Test
+  void databasesThatWereSetAsideWhileTheLogsWereMissingReturnWithThem(@TempDir Path root)
+      throws IOException {
+    DurableCluster hosts = repairing(root);
+    Map<Long, MemoryLogEngine> volumes = new TreeMap<>();
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).compact();
+    }
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).crash();
+      volumes.put(id, hosts.peer(id).disk);
+      hosts.peer(id).disk = TestCluster.disk(id, 7_000 + id);
+    }
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).start();
+    }
+    hosts.tick(50);
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).crash();
+      hosts.peer(id).disk = volumes.get(id);
+      hosts.peer(id).start();
+    }
+    hosts.write(1);
+    for (long id = 1; id <= 3; id++) {
+      hosts.awaitCaughtUp(hosts.peer(id));
+    }
+  }
+
+  @Test
+  void ifEveryLogIsOlderThanItsDatabaseAllFilesAreKept(@TempDir Path root) throws IOException {
+    DurableCluster hosts = repairing(root);
+    Map<Long, MemoryLogEngine> backups = new TreeMap<>();
+    for (long id = 1; id <= 3; id++) {
+      backups.put(id, hosts.peer(id).disk.copy());
+    }
+    hosts.write(5);
+    hosts.tick(2);
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).compact();
+    }
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).crash();
+    }
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).disk = backups.get(id).reopen();
+      hosts.peer(id).start();
+    }
+    hosts.tick(100);
+    for (long id = 1; id <= 3; id++) {
+      assertThat(hosts.peer(id).disk.directoryState().needsProof()).isTrue();
+      assertThat(hosts.peer(id).host.repairs())
+          .first()
+          .asString()
+          .contains("ahead of the log", "keeps its files");
+    }
+  }
+
+  private static DurableCluster repairing(Path directory) throws IOException {
+    DurableCluster hosts = new DurableCluster(directory, 3);
+    hosts.options = options -> options.repair(true);
+    hosts.start(FileTally::new).write(5);
+    hosts.tick(2);
+    return hosts;
   }
 }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.tool;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.wal.LogInspector;
+import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.inspect.LogReport;
@@ -9,6 +11,8 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -113,6 +117,20 @@ public final class WalTool implements Runnable {
       return new LogInspector(WalConfig.of(directory));
     }
 
+    /** By group, as far as the log can be read. */
+    Map<Long, Founding> foundings() throws IOException {
+      Map<Long, Founding> found = new TreeMap<>();
+      try {
+        OfflineRecovery.of(directory)
+            .inspect()
+            .memberships()
+            .forEach((group, last) -> found.put(group, last.founding()));
+      } catch (WalException e) {
+        out().println("founding     unknown; the log cannot be read");
+      }
+      return found;
+    }
+
     PrintWriter out() {
       return spec.commandLine().getOut();
     }
@@ -128,6 +146,9 @@ public final class WalTool implements Runnable {
       LogReport report = inspector().inspect();
       ReportPrinter printer = new ReportPrinter(out());
       printer.contents(report);
+      foundings()
+          .forEach(
+              (group, founding) -> out().printf("founding     %s (group %d)%n", founding, group));
       return printer.verdict(report, inspector().forecastRepair()) ? 0 : DAMAGED;
     }
   }

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.spi.LogIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Members with empty directories found a group again. */
+class SecondFoundingTest {
+  private OperatedCluster hosts = new OperatedCluster(1, true);
+  private TestCluster cluster = hosts.cluster;
+
+  private long conflicts(long id) {
+    return SleepingCluster.gauge(hosts.member(id), "founding_conflicts");
+  }
+
+  @Test
+  void realVolumesThatReturnOneByOneKeepTheirLogsAndServeAgain() throws IOException {
+    Founding real = hosts.foundingOf(1);
+    Map<Long, MemoryLogEngine> volumes = new TreeMap<>();
+    for (long id = 1; id <= 3; id++) {
+      volumes.put(id, hosts.stop(id));
+    }
+    for (long id = 1; id <= 3; id++) {
+      hosts.start(id, hosts.emptyDisk(id));
+    }
+    for (int term = 1; term <= 3; term++) {
+      hosts.write("accident");
+      hosts.restart(cluster.leader().id);
+    }
+    cluster.tick(40);
+    assertThat(hosts.foundingOf(1)).isNotEqualTo(real);
+
+    try (CapturedLog log = new CapturedLog()) {
+      hosts.start(1, volumes.get(1L));
+      cluster.tick(60);
+      assertThat(log.text()).contains("ERROR", "the group was founded twice");
+    }
+    assertThat(hosts.member(1).status().foundingConflict())
+        .contains(real.toString(), hosts.foundingOf(2).toString(), "wal compare");
+    assertThat(List.of(conflicts(1), conflicts(cluster.leader().id))).containsOnly(1L);
+    assertThat(hosts.member(1).status().leader()).isZero();
+
+    for (long id = 2; id <= 3; id++) {
+      hosts.start(id, volumes.get(id));
+      cluster.tick(60);
+    }
+    hosts.write("b");
+    for (TestMember member : cluster.all()) {
+      assertThat(member.fatal).isNull();
+      assertThat(member.disk.directoryState().refusal()).isNull();
+      assertThat(member.machine().commands()).containsExactly("a", "b");
+    }
+    cluster.tick(100);
+    assertThat(hosts.member(1).status().foundingConflict()).isEmpty();
+    assertThat(conflicts(1)).isZero();
+  }
+
+  private void emptyTwoBehindAPartition() {
+    hosts.stop(1);
+    hosts.stop(2);
+    cluster.cutOff(3);
+    cluster.network.heal(1, 2);
+    hosts.start(1, hosts.emptyDisk(1));
+    hosts.start(2, hosts.emptyDisk(2));
+    cluster.tick(60);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true,both", "false,both", "true,toReal", "false,toReal"})
+  void anAccidentalFoundingStopsForGoodOnceItMeetsTheRealOne(boolean repair, String healed) {
+    hosts = new OperatedCluster(1, repair);
+    cluster = hosts.cluster;
+    emptyTwoBehindAPartition();
+    hosts.write("accident");
+    if (healed.equals("both")) {
+      cluster.network.healAll();
+    } else {
+      // Only the refused handshakes reveal it.
+      cluster.network.heal(1, 3);
+      cluster.network.heal(2, 3);
+    }
+    cluster.tick(60);
+    cluster.cutOff(3);
+    for (long id = 1; id <= 2; id++) {
+      TestMember accident = hosts.member(id);
+      assertThat(accident.node().state()).isEqualTo(NodeState.FAILED);
+      assertThat(accident.status().foundingConflict())
+          .contains("earlier founding", "keeps its files");
+      assertThat(conflicts(id)).isEqualTo(1);
+      assertThatThrownBy(() -> hosts.restart(accident.id))
+          .isInstanceOf(PeerRefusalException.class)
+          .hasMessageContaining("founded twice");
+    }
+    assertThat(hosts.member(3).node().state()).isEqualTo(NodeState.RUNNING);
+    assertThat(hosts.member(3).machine().commands()).containsExactly("a");
+  }
+
+  @Test
+  void withAllFoundersRequiredEmptiedMembersWaitAndARunningGroupNeedsOnlyAMajority() {
+    cluster.all().forEach(member -> member.requiresAllFounders = true);
+    emptyTwoBehindAPartition();
+    assertThat(hosts.member(1).status().last().index()).isZero();
+    assertThat(hosts.member(2).status().last().index()).isZero();
+
+    cluster.network.healAll();
+    hosts.stopAll();
+    cluster.all().forEach(member -> hosts.start(member.id, hosts.emptyDisk(member.id)));
+    hosts.write("new");
+    hosts.stop(cluster.leader().id);
+    hosts.write("without one");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFounderThatAnotherClusterRefusedFoundsOnlyWithAllOthers(boolean isOtherRefusedToo) {
+    hosts.stopAll();
+    hosts.start(3, new MemoryLogEngine(new LogIdentity(78, new MemberId(3, 33), 1)));
+    cluster.network.cut(3, 1);
+    cluster.network.cut(3, 2);
+    hosts.start(1, hosts.emptyDisk(1));
+    cluster.tickUntil(() -> hosts.member(1).fatal != null);
+    hosts.stop(1);
+    hosts.start(2, hosts.emptyDisk(2));
+    if (isOtherRefusedToo) {
+      cluster.tickUntil(() -> hosts.member(2).fatal != null);
+    }
+
+    hosts.stop(3);
+    hosts.restart(1);
+    hosts.restart(2);
+
+    cluster.tick(100);
+    assertThat(hosts.member(1).status().last().index()).isZero();
+    assertThat(hosts.member(2).status().last().index()).isZero();
+
+    // It had only been given a wrong token.
+    cluster.network.healAll();
+    hosts.start(3, hosts.emptyDisk(3));
+    hosts.write("new");
+  }
+
+  @Test
+  void aShardThatIsFoundedTwiceOnTheSameHostsNeverMixes() throws IOException {
+    TestMember one = hosts.member(1);
+    TestMember two = hosts.member(2);
+    Tally atOne = new Tally();
+    Tally atTwo = new Tally();
+    var first = one.host.groupAsync(7, atOne, Members.of("1=m1"));
+    var second = two.host.groupAsync(7, atTwo, Members.of("2=m2"));
+    cluster.tick(30);
+    first.join().propose(Tally.command("x"));
+    second.join().propose(Tally.command("y"));
+    cluster.tick(2);
+    assertThat(first.join().status().last()).isEqualTo(second.join().status().last());
+
+    first.join().changeMembership(MembershipChange.none().addLearner(Member.of(2, "m2")));
+    first.join().propose(Tally.command("z"));
+    cluster.tick(30);
+    assertThat(atOne.commands()).containsExactly("x", "z");
+    assertThat(atTwo.commands()).containsExactly("y");
+    assertThat(first.join().status().foundingConflict()).contains("founded twice", "join(...)");
+    assertThat(second.join().status().foundingConflict()).contains("founded twice", "join(...)");
+    assertThat(one.status().foundingConflict()).as("the other group").isEmpty();
+  }
+}
