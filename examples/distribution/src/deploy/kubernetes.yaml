@@ -73,6 +73,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args:
             - --name=$(POD)
+            - --require-all-founders
             - --listen-client-urls=http://0.0.0.0:2379
             - --listen-peer-urls=http://0.0.0.0:2380
             - --listen-metrics-urls=http://0.0.0.0:2381

@@ -138,6 +138,7 @@ public final class KvMember implements AutoCloseable {
     long memberId = wal.identity().member().id();
     Standing standing = new Standing(config, wal.identity(), survey, timer);
     MemberMetrics.LeaderChanges leaderChanges = new MemberMetrics.LeaderChanges();
+    CompletableFuture<Void> outdated = new CompletableFuture<>();
     RaftNode<Result> node =
         MemberNode.start(
             config,
@@ -146,8 +147,9 @@ public final class KvMember implements AutoCloseable {
             wal,
             transport,
             machine,
-            listener(standing, parts, leaderChanges));
+            listener(standing, parts, leaderChanges, outdated));
     GuardedReplica replica = new GuardedReplica(node, directory.lacksEntries());
+    outdated.thenRun(replica::condemn);
     ServiceContext context =
         new ServiceContext(
             clusterId,
@@ -278,7 +280,10 @@ public final class KvMember implements AutoCloseable {
   }
 
   private static NodeListener listener(
-      Standing standing, MachineParts parts, MemberMetrics.LeaderChanges leaderChanges) {
+      Standing standing,
+      MachineParts parts,
+      MemberMetrics.LeaderChanges leaderChanges,
+      CompletableFuture<Void> outdated) {
     return new NodeListener() {
       @Override
       public void onSoftState(long group, long term, SoftState state) {
@@ -293,6 +298,10 @@ public final class KvMember implements AutoCloseable {
 
       @Override
       public void onRepair(RepairStatus repair) {
+        if (repair.kind() == RepairStatus.Kind.STATE && repair.group() == RepairStatus.ALL_GROUPS) {
+          // The member stays up only to ask whether its directory may be set aside.
+          outdated.complete(null);
+        }
         if (repair.phase() == RepairStatus.Phase.BLOCKED) {
           log.error("start the members that are down; {}", Remedies.LOST_QUORUM);
         }

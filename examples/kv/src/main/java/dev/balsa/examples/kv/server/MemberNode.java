@@ -54,6 +54,7 @@ final class MemberNode {
           .transport(transport)
           .stateMachine(machine)
           .listener(listener)
+          .requireAllFounders(config.options().requireAllFounders())
           .loop(loops.raft())
           .options(
               options ->

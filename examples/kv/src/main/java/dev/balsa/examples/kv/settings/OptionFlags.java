@@ -62,6 +62,13 @@ public final class OptionFlags {
   private boolean autoRepair = true;
 
   @Option(
+      names = "--require-all-founders",
+      description =
+          "elect a new cluster's first leader only when all members of --initial-cluster vote, so"
+              + " that emptied members cannot found it again (default: false)")
+  private boolean requireAllFounders;
+
+  @Option(
       names = "--scrub-bytes-per-second",
       paramLabel = "BYTES",
       description =
@@ -183,7 +190,8 @@ public final class OptionFlags {
         morePeerUrls,
         forceNewCluster,
         autoRepair,
-        count("--scrub-bytes-per-second", scrubBytesPerSecond, Long.MAX_VALUE));
+        count("--scrub-bytes-per-second", scrubBytesPerSecond, Long.MAX_VALUE),
+        requireAllFounders);
   }
 
   /**

@@ -18,6 +18,7 @@ import org.jspecify.annotations.NullMarked;
  * @param forceNewCluster whether its log becomes that of a new one-member cluster
  * @param autoRepair whether it repairs corrupt or lost data instead of stopping
  * @param scrubBytesPerSecond how fast it verifies its files in the background; 0 for never
+ * @param requireAllFounders whether the first election needs the votes of all founding members
  */
 @NullMarked
 public record ServerOptions(
@@ -29,7 +30,8 @@ public record ServerOptions(
     List<String> morePeerUrls,
     boolean forceNewCluster,
     boolean autoRepair,
-    long scrubBytesPerSecond) {
+    long scrubBytesPerSecond,
+    boolean requireAllFounders) {
   /** The options of a member without flags. */
   public static final ServerOptions DEFAULTS =
       new OptionFlags().check(List.of(), List.of(), warning -> {});

@@ -71,6 +71,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     if (status.leader() == 0) {
       reply.addErrors(KvError.NO_LEADER.status().getDescription());
     }
+    if (!status.foundingConflict().isEmpty()) {
+      reply.addErrors(status.foundingConflict());
+    }
     context.alarms().forEach(alarm -> reply.addErrors(describe(alarm)));
     context.replica().repairs().forEach(each -> reply.addErrors(ServiceContext.describe(each)));
     answer(client, reply.build());

@@ -19,6 +19,8 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.netty.TransportMetrics;
 import dev.balsa.raft.node.HostMetrics;
+import dev.balsa.raft.node.Metric;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RepairStatus;
 import io.prometheus.metrics.expositionformats.PrometheusTextFormatWriter;
 import io.prometheus.metrics.model.registry.MultiCollector;
@@ -36,6 +38,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
@@ -239,6 +242,40 @@ public final class MemberMetrics {
         "balsa_storage_full",
         "Whether this member refuses writes for lack of disk space.",
         status.storageFull());
+    gauge(
+        all,
+        "balsa_founding_conflict",
+        "Whether this member has recently met another founding of its cluster.",
+        !status.foundingConflict().isEmpty());
+    gauge(
+        all,
+        "balsa_feature_level",
+        "The cluster's feature level; below the newest, automatic repair is limited.",
+        status.membership().featureLevel());
+    gauge(
+        all,
+        "balsa_feature_level_outdated",
+        "Whether the cluster runs below the newest feature level.",
+        isBelowNewestLevel());
+  }
+
+  private boolean isBelowNewestLevel() {
+    boolean[] isBelow = {false};
+    host.visit(
+        new MetricVisitor() {
+          @Override
+          public void counter(Metric metric, LongSupplier value) {}
+
+          @Override
+          public void gauge(Metric metric, LongSupplier value) {
+            isBelow[0] |=
+                metric.name().equals("groups_below_feature_level") && value.getAsLong() > 0;
+          }
+
+          @Override
+          public void histogram(Metric metric, HostMetrics.Histogram values) {}
+        });
+    return isBelow[0];
   }
 
   private void collectRepairs(MetricSnapshots.Builder all) {
