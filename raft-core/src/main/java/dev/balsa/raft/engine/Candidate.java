@@ -9,6 +9,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.quorum.Ballot;
 import dev.balsa.raft.state.StateSink;
+import java.util.Arrays;
 import java.util.TreeMap;
 
 /**
@@ -118,8 +119,8 @@ final class Candidate implements Role {
   private void maybeWin() {
     // A founder that does not answer may hold the log of an earlier founding.
     if (!raft.foundings().needsAllVotes()
-        || raft.membership().members().stream()
-            .allMatch(each -> ballots.get(each.id()) == Ballot.GRANTED)) {
+        || Arrays.stream(raft.membership().voters().toArray())
+            .allMatch(id -> ballots.get(id) == Ballot.GRANTED)) {
       onWon();
     }
   }

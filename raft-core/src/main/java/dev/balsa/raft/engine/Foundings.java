@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import dev.balsa.raft.log.RaftLog;
 import dev.balsa.raft.message.AppendEntries;
+import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
@@ -14,6 +16,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.PeerViolation;
+import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.state.StateSink;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +70,29 @@ public final class Foundings {
   }
 
   Founding own() {
-    return raft.membership().founding();
+    Membership current = raft.membership();
+    // An earlier version copies the line as part of a context, even into another log. If it names
+    // a later entry than its own, it would block commands, and could not be truncated.
+    return current.founding().index() <= current.id().index() ? current.founding() : Founding.NONE;
+  }
+
+  /**
+   * To be called at startup. A crash can keep entries and lose the commit index that was written
+   * with them, and a log with commands must not pass for one that may be given up. The leader that
+   * appended the founding appended nothing more until that had committed, and no leader appends a
+   * configuration before the previous one has.
+   */
+  void recoverCommit() {
+    if (!isPending()) {
+      return;
+    }
+    RaftLog log = raft.log();
+    long index = own().index();
+    EntryId entry = raft.changes().membershipAt(index).id();
+    if (entry.index() == index
+        && (log.holds(entry.plus(1)) || raft.membership().id().index() > index)) {
+      log.maybeCommit(index);
+    }
   }
 
   boolean isFounded() {
@@ -95,9 +120,7 @@ public final class Foundings {
     }
     Membership next = current.withFounding(new Founding(drawn, index));
     // If no context has space for it, the leader would append it again and again.
-    return MembershipCodec.decode(next.id(), MembershipCodec.encode(next)).equals(next)
-        ? next
-        : null;
+    return MembershipCodec.hasSpaceForFounding(next) ? next : null;
   }
 
   /** Whether commands must wait: a log with an uncommitted founding may be given up. */
@@ -109,11 +132,20 @@ public final class Foundings {
 
   /** A log that lacks a committed founding could win only by founding the group again. */
   boolean mayCampaign() {
-    return isElectable(own()) && (firstElection != FirstElection.ABSTAIN || !isNew());
+    return (!lacksReported() || reported.equals(own()))
+        && (firstElection != FirstElection.ABSTAIN || !isNew());
   }
 
-  private boolean isElectable(Founding candidate) {
-    return reported.isNone() || reported.equals(candidate) || isFounded();
+  private boolean lacksReported() {
+    return reported.index() > raft.log().commitIndex() && !isFounded();
+  }
+
+  private boolean isElectable(RequestVote request) {
+    Founding theirs = request.route().founding();
+    // An earlier version names no founding, and may be the only member left that has the log.
+    boolean mayHoldReported =
+        theirs.isNone() ? request.lastLog().index() >= reported.index() : theirs.equals(reported);
+    return mayHoldReported || !lacksReported();
   }
 
   boolean needsAllVotes() {
@@ -125,10 +157,15 @@ public final class Foundings {
 
   /** Whether the sender's log has a founding that this one can never have. */
   public boolean isForeign(Route route) {
-    Founding theirs = route.founding();
-    return !theirs.isNone()
-        && !theirs.equals(own())
-        && (isFounded() || theirs.index() <= raft.log().commitIndex());
+    return isForeign(route.founding());
+  }
+
+  private boolean isForeign(Founding theirs) {
+    return isOther(theirs) && (isFounded() || theirs.index() <= raft.log().commitIndex());
+  }
+
+  private boolean isOther(Founding theirs) {
+    return !theirs.isNone() && !theirs.equals(own());
   }
 
   /** Whether this message has been dealt with, and must not reach the rest of the core. */
@@ -140,6 +177,9 @@ public final class Foundings {
       maybeNotify(message);
       return true;
     }
+    if (acknowledgesOther(message)) {
+      return true;
+    }
     if (isForeign(route)) {
       // A deposed leader may have left it that id. Its answers count, so that its log is repaired.
       boolean claimsLeadership = message instanceof RequestVote || isFromLeader(message);
@@ -148,34 +188,44 @@ public final class Foundings {
       }
       return claimsLeadership;
     }
-    if (route.isFounded() && !route.founding().equals(own())) {
+    if (route.isFounded() && isOther(route.founding())) {
       reported = route.founding();
       maybeGiveUpOwn();
       if (!route.to().matches(raft.self()) && !raft.replacements().abstains()) {
         // An emptied member no longer campaigns, and a transport that connects on demand would
-        // never
-        // make the handshake that reveals the loss.
+        // never make the handshake that reveals the loss.
         maybeNotify(message);
       }
     }
     return message instanceof RequestVote request && interceptsCandidate(request);
   }
 
+  /** Entries from another founding's on are not this log's, whatever their term and index. */
+  private boolean acknowledgesOther(Message message) {
+    Founding theirs = message.route().founding();
+    return message instanceof AppendEntriesResponse answer
+        && !answer.rejected()
+        && isOther(theirs)
+        && answer.index() >= theirs.index();
+  }
+
   private boolean interceptsCandidate(RequestVote request) {
-    Founding theirs = request.route().founding();
     if (isFounded() && request.lastLog().index() == 0) {
       // Also while a leader is alive, when a refusal would not be sent: with other empty members
       // the candidate could found the group again.
       maybeNotify(request);
       return true;
     }
-    boolean isFirst = theirs.isNone() && isNew() && request.lastLog().equals(raft.log().lastId());
+    boolean isFirst =
+        request.route().founding().isNone()
+            && isNew()
+            && request.lastLog().equals(raft.log().lastId());
     if (isFirst && firstElection == FirstElection.ABSTAIN) {
       // Answered, so that a transport that connects on demand finds the candidate reachable.
       maybeNotify(request);
       return true;
     }
-    return !isElectable(theirs);
+    return !isElectable(request);
   }
 
   /**
@@ -196,11 +246,25 @@ public final class Foundings {
    * conflict.
    */
   void onAdmitted(Message message) {
-    Founding theirs = message.route().founding();
     boolean isLeader = raft.leader() == 0 || raft.leader() == message.from();
-    if (!theirs.isNone() && !theirs.equals(own()) && isFromLeader(message) && isLeader) {
+    if (isOther(message.route().founding()) && isFromLeader(message) && isLeader) {
       maybeGiveUpOwn();
     }
+  }
+
+  /**
+   * Whether a snapshot that has arrived may be used. This log may have joined another founding
+   * since the offer, under a leader with the same id and term.
+   */
+  boolean admits(SnapshotMetadata snapshot) {
+    Founding theirs = snapshot.membership().founding();
+    if (isForeign(theirs)) {
+      return false;
+    }
+    if (isOther(theirs)) {
+      maybeGiveUpOwn();
+    }
+    return true;
   }
 
   private static boolean isFromLeader(Message message) {

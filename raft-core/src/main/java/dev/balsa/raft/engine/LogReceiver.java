@@ -258,6 +258,9 @@ final class LogReceiver {
     MemberId leader = wanted.from();
     SnapshotMetadata offered = wanted.snapshot();
     wanted = null;
+    if (!raft.foundings().admits(offered)) {
+      return;
+    }
     if (raft.leader() != leader.id() && repair().replacesCorrupt(offered)) {
       replaceCorrupt(offered);
       return;

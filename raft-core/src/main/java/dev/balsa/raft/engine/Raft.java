@@ -66,6 +66,7 @@ public final class Raft {
     this.replacements = new Replacements(this);
     this.foundings = new Foundings(this);
     this.changes = new LogChanges(this, recovered, applied);
+    foundings.recoverCommit();
     this.elections = new Elections(this, recovered.hardState());
     if (trace != null) {
       trace.on(

@@ -210,6 +210,13 @@ public final class Changer {
             isJoint && autoLeave,
             current.featureLevel(),
             current.founding());
+    // A group that lost its founding id would draw another, which lagging members refuse.
+    if (!MembershipCodec.hasSpaceForFounding(isJoint ? leave(next).membership() : next)) {
+      return Result.invalid(
+          "the members' contexts leave no space for the founding id; shorten one to "
+              + (MembershipCodec.MAX_CONTEXT_BYTES - 100)
+              + " bytes");
+    }
     return next.equals(current)
         ? Result.invalid("nothing would change")
         : new Result(next, null, "");

@@ -42,6 +42,13 @@ final class FoundingLine {
     return contexts;
   }
 
+  /** Whether some context can carry the line, and so can each one that must. */
+  static boolean hasSpace(Membership membership) {
+    List<Member> members = membership.members();
+    return (membership.founding().isNone() || members.stream().anyMatch(FoundingLine::fits))
+        && members.stream().allMatch(each -> fits(each) || !LINE.matcher(each.context()).find());
+  }
+
   private static String line(Founding founding) {
     HexFormat hex = HexFormat.of();
     return PREFIX + hex.toHexDigits(founding.id()) + hex.toHexDigits(founding.index());
@@ -68,10 +75,10 @@ final class FoundingLine {
         start = context.lastIndexOf(PREFIX, start - 1);
       }
       if (start >= 0) {
-        founding =
-            new Founding(
-                HexFormat.fromHexDigitsToLong(line.group(1)),
-                HexFormat.fromHexDigitsToLong(line.group(2)));
+        long id = HexFormat.fromHexDigitsToLong(line.group(1));
+        long index = HexFormat.fromHexDigitsToLong(line.group(2));
+        // An earlier version stores any text, and what it has committed must stay readable.
+        founding = id == 0 || index == 0 ? Founding.NONE : new Founding(id, index);
         context = context.substring(0, start) + context.substring(line.end());
       }
       members.add(

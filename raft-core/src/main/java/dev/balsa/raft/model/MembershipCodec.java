@@ -60,6 +60,14 @@ public final class MembershipCodec {
     return out.array();
   }
 
+  /**
+   * Whether the members' contexts leave space for the {@link Founding}, which is stored in them. If
+   * not, {@link #encode} omits it or throws.
+   */
+  public static boolean hasSpaceForFounding(Membership membership) {
+    return FoundingLine.hasSpace(membership);
+  }
+
   private static int flags(Membership membership, Member member) {
     long id = member.id();
     return (membership.voters().contains(id) ? VOTER : 0)

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * it so.
  */
 class ScenarioTableTest {
-  private static final int SCENARIOS = 82;
+  private static final int SCENARIOS = 89;
 
   private final Path root = ScenarioTags.root();
   private final ScenarioTable table =

@@ -85,6 +85,7 @@ class StateFieldsTest {
         "Settings.raft",
         "Repair.raft",
         "Replacements.raft",
+        "Foundings.raft",
         "Reconfiguration.leader",
         "Reconfiguration.replicator",
         "IncarnationBinding.raft",

@@ -8,6 +8,7 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
@@ -129,6 +130,7 @@ class StateSinkTest {
     everyComponentIsTold(RequestId.class, StateSink::put);
     everyComponentIsTold(MemberId.class, StateSink::put);
     everyComponentIsTold(Route.class, StateSink::put);
+    everyComponentIsTold(Founding.class, StateSink::put);
     everyComponentIsTold(HardState.class, StateSink::put);
     everyComponentIsTold(Entry.class, StateSink::put);
     everyComponentIsTold(SnapshotMetadata.class, StateSink::put);
@@ -163,6 +165,7 @@ class StateSinkTest {
     Membership base = membership(3, List.of(member(1, ONE), member(1, TWO)), false, 1);
     differ(base, membership(4, base.members(), false, 1));
     differ(base, membership(3, base.members(), false, 2));
+    differ(base, base.withFounding(new Founding(7, 1)));
     differ(base, membership(3, List.of(member(1, ONE)), false, 1));
     for (Member other :
         List.of(

@@ -8,9 +8,11 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IndexRange;
+import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.Status;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -115,6 +117,16 @@ public final class LogImage {
     }
     if (persist.compaction() != null) {
       compact(persist.compaction());
+    }
+  }
+
+  /** Follows a core that has dropped an uncommitted founding, which it does without a write. */
+  public void followDroppedFounding(Status now) {
+    Entry next = entry(now.last().index() + 1);
+    if (next != null
+        && next.type() == EntryType.CONFIGURATION
+        && MembershipCodec.decode(next.id(), next.data()).founding().index() == next.index()) {
+      truncateFrom(next.index());
     }
   }
 

@@ -15,6 +15,7 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -36,6 +37,11 @@ public record Peer(Route route) {
   /** The same id with another data directory. */
   public Peer withIncarnation(long incarnation) {
     return new Peer(new Route(new MemberId(route.from().id(), incarnation), route.to()));
+  }
+
+  /** The same member with this founding in its log, which it may know to be committed. */
+  public Peer withFounding(Founding founding, boolean isCommitted) {
+    return new Peer(new Route(route.from(), route.to(), founding, isCommitted));
   }
 
   public RequestVote asksForVote(long term, EntryId lastLog) {

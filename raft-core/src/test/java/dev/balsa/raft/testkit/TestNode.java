@@ -192,6 +192,17 @@ public final class TestNode {
       return this;
     }
 
+    public Builder snapshot(SnapshotMetadata start) {
+      snapshot = start;
+      return this;
+    }
+
+    /** These entries follow the snapshot. */
+    public Builder entries(Entry... log) {
+      entries = List.of(log);
+      return this;
+    }
+
     public TestNode start() {
       return new TestNode(this);
     }
@@ -525,6 +536,7 @@ public final class TestNode {
     lastStatus = status;
     ready.messages().forEach(wire);
     view.write(ready.persist());
+    view.followDroppedFounding(status);
     if (mirror != null) {
       mirror.check(ready);
       mirror.check(status);
