@@ -61,6 +61,9 @@ final class Bounds {
   private boolean promises = true;
   private boolean successor;
   private boolean unbound;
+  private boolean foundingIds;
+  private int emptied;
+  private boolean disksReturn;
 
   private Bounds(int members, int terms, Map<Event, Integer> events) {
     this.members = members;
@@ -90,6 +93,9 @@ final class Bounds {
     copy.promises = promises;
     copy.successor = successor;
     copy.unbound = unbound;
+    copy.foundingIds = foundingIds;
+    copy.emptied = emptied;
+    copy.disksReturn = disksReturn;
     return copy;
   }
 
@@ -187,6 +193,50 @@ final class Bounds {
     return copy;
   }
 
+  /**
+   * The same, but first leaders append founding ids, and no incarnation is bound at the beginning.
+   * In term 1 a crash may also keep the entries of a write without its hard state.
+   */
+  Bounds withFoundingIds() {
+    Bounds copy = withUnboundIncarnations();
+    copy.foundingIds = true;
+    return copy;
+  }
+
+  /**
+   * The same with founding ids, and each of the first so many members may at any time be emptied
+   * and restart as a founder. Its messages stay under way.
+   */
+  Bounds withEmptied(int count) {
+    if (count < 0 || count > members) {
+      throw new IllegalArgumentException("0 to " + members + " members can be emptied");
+    }
+    Bounds copy = withFoundingIds();
+    copy.emptied = count;
+    return copy;
+  }
+
+  /** The same, but an emptied member may get its old disk back. */
+  Bounds withReturningDisks() {
+    Bounds copy = copy();
+    copy.disksReturn = true;
+    return copy;
+  }
+
+  boolean hasFoundingIds() {
+    return foundingIds;
+  }
+
+  /** Whether the group may be founded more than once. */
+  boolean hasEmptied() {
+    return emptied > 0;
+  }
+
+  /** How often this member's disk may be changed. */
+  int swapsOf(long id) {
+    return id > emptied ? 0 : disksReturn ? 2 : 1;
+  }
+
   boolean hasSuccessor() {
     return successor;
   }
@@ -249,6 +299,9 @@ final class Bounds {
         + (corrupts ? ", corrupt entries" : "")
         + (timed ? ", timed" : "")
         + (successor ? ", a successor" : "")
-        + (unbound ? ", unbound" : "");
+        + (unbound ? ", unbound" : "")
+        + (foundingIds ? ", founding ids" : "")
+        + (emptied > 0 ? ", " + emptied + " emptied" : "")
+        + (disksReturn ? ", disks return" : "");
   }
 }

@@ -170,6 +170,7 @@ final class Catalogue {
         elected
             || crashed
             || Input.of(input) == Input.READ
+            || (bounds.hasEmptied() && after != before && mayJoinOrLeave(before, after, input))
             || !told.isEmpty()
             || !outcome.reads().isEmpty()
             || after.facts().commit() > before.facts().commit();
@@ -177,11 +178,22 @@ final class Catalogue {
     return new Step(after, sent, news, told, outcome.reads(), null, false);
   }
 
+  /** Whether {@link FoundingHistorian} may have to note who takes part in a founding. */
+  private boolean mayJoinOrLeave(Member before, Member after, int input) {
+    return !after.facts().membership().founding().equals(before.facts().membership().founding())
+        || Input.of(input) == Input.SWAP
+        || (Input.of(input) == Input.RECEIVE
+            && messages.get(Input.argumentOf(input)) instanceof RequestVote);
+  }
+
   /** Not checked in {@link Turn}, which is also given messages of other executions. */
   private void requireNoFalseAlarm(Member member) {
     boolean isPredecessor =
         bounds.hasSuccessor() && member.node().status().self().equals(TestNode.memberId(3));
-    if (bounds.checksPromises() && member.node().hasLostEntries() && !isPredecessor) {
+    if (bounds.checksPromises()
+        && member.node().hasLostEntries()
+        && !isPredecessor
+        && !bounds.hasEmptied()) {
       throw new SafetyViolation("No False Alarm: an intact member reports lost entries");
     }
   }

@@ -25,6 +25,9 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   private static final Bounds UNBOUND_SUCCESSOR =
       Bounds.of(3, 2).withSuccessor().withUnboundIncarnations();
 
+  private static final Bounds TWO_EMPTIED = Bounds.of(3, 1).withEmptied(2).with(Event.PROPOSAL, 1);
+  private static final String MIX = "Foundings Never Mix";
+
   /** All of them. */
   static List<Expedition> all() {
     return List.of(
@@ -181,6 +184,39 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
             requestToDeposedLeader(),
             "State Machine Safety"),
         new Expedition(
+            "foreign-founded",
+            TWO_EMPTIED.with(Event.HEARTBEAT, 1),
+            lines(commandOnThree(), committedAgain()),
+            MIX),
+        new Expedition("foreign-leader", TWO_EMPTIED, lines(commandOnThree(), foundedAgain()), MIX),
+        new Expedition(
+            "equal-founding", TWO_EMPTIED, lines(foundedWithThree(), foundedAgain()), MIX),
+        new Expedition(
+            "foreign-commit",
+            Bounds.of(3, 2).withEmptied(2).with(Event.HEARTBEAT, 1),
+            lines(foundedWithThree(), committedAgain()),
+            MIX),
+        new Expedition(
+            "early-command",
+            Bounds.of(3, 2).withFoundingIds().with(Event.PROPOSAL, 1),
+            elect(1, 2, 1),
+            "Commands Are Kept"),
+        new Expedition(
+            "lost-commit",
+            TWO_EMPTIED.with(Event.CRASH, 1),
+            lines(commandSentToThree(), foundedAgain()),
+            "Commands Are Kept"),
+        new Expedition(
+            "foreign-snapshot",
+            TWO_EMPTIED.with(Event.COMPACTION, 1).with(Event.HEARTBEAT, 1),
+            lines(snapshotOfferedToThree(), foundedAgain()),
+            "Commit Is Durable"),
+        new Expedition(
+            "hasty-conflict",
+            Bounds.of(3, 2).withFoundingIds(),
+            lines(elect(1, 2, 1), elect(2, 3, 2)),
+            "No False Alarm"),
+        new Expedition(
             "narrow-window",
             Bounds.of(2, 1).with(Event.PROPOSAL, 3).with(Event.LIMIT, 1).withOneEntryPerAppend(),
             List.of(),
@@ -293,6 +329,51 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
         "4 receives from 1 t1 heartbeat commit 0/0",
         "1 receives from 4 t1 REQUEST",
         "1 persists");
+  }
+
+  /** 1 has committed its founding entry with 3, which has not heard of the commit. */
+  static List<String> foundedWithThree() {
+    return lines(elect(1, 3, 1), replicate(1, 3, "t1 append after 0/0"));
+  }
+
+  private static List<String> commandSentToThree() {
+    return lines(foundedWithThree(), "1 proposes a", "1 persists");
+  }
+
+  /** 1 and 3 hold a command of the first founding. */
+  static List<String> commandOnThree() {
+    return lines(commandSentToThree(), "3 receives from 1 t1 append after 1/1", "3 persists");
+  }
+
+  /** 3 is empty, and fetches a snapshot that 1 has made of its founding with 2. */
+  static List<String> snapshotOfferedToThree() {
+    return lines(
+        elect(1, 2, 1),
+        replicate(1, 2, "t1 append after 0/0"),
+        "1 compacts",
+        "1 ticks",
+        "3 receives from 1 t1 heartbeat",
+        "3 persists",
+        "1 receives from 3 t1 beat",
+        "3 receives from 1 t1 offer");
+  }
+
+  /** 1 and 2 are emptied, and 1 leads term 1 again, with another entry 1/1. */
+  static List<String> foundedAgain() {
+    return List.of(
+        "1 changes disks",
+        "2 changes disks",
+        "1 campaigns",
+        "1 persists",
+        "2 receives from 1' t1 RequestVote",
+        "2 persists",
+        "1 receives from 2' t1 vote",
+        "1 persists");
+  }
+
+  private static List<String> committedAgain() {
+    return lines(
+        foundedAgain(), "2 receives from 1' t1 append", "2 persists", "1 receives from 2' t1 ack");
   }
 
   /** Figure 8 up to (c): 1 leads again, and has not sent its old entry to 2 yet. */

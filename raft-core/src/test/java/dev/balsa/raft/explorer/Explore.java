@@ -23,6 +23,11 @@ public final class Explore {
         --wide                   2 proposals, a crash, a copy, a heartbeat, a read, and one each of
                                  what is 0 by default; forwarding; no change of membership
         --elected                begin where member 1 of three or more leads, with an entry committed
+        --foundings N            leaders draw founding ids, and members 1 to N may be emptied and
+                                 found the group again; with 0 only uncommitted ids compete
+        --founded-twice          begin where member 3 holds a command, and the emptied members 1
+                                 and 2 have elected another first leader; needs --foundings 2 or 3
+        --disks-return           an emptied member may get its old disk back
         --no-change              no change of membership; else that member 1 is removed
         --late-applies           the state machine takes its time
         --one-entry-per-append   every entry is sent by itself
@@ -99,8 +104,12 @@ public final class Explore {
     for (int i = 0; i < args.length; i++) {
       switch (args[i]) {
         case "--elected" -> prologue = Expedition.elected();
+        case "--founded-twice" ->
+            prologue = Expedition.lines(Expedition.commandOnThree(), Expedition.foundedAgain());
         case "--no-change" -> bounds = bounds.withChanges();
         case "--forward" -> bounds = bounds.withForwarding();
+        case "--foundings" -> bounds = bounds.withEmptied(Integer.parseInt(args[++i]));
+        case "--disks-return" -> bounds = bounds.withReturningDisks();
         case "--timed" -> bounds = bounds.withTime();
         case "--wide" -> bounds = wide(bounds);
         case "--late-applies" -> bounds = bounds.withLateApplies();

@@ -166,7 +166,7 @@ final class Historian {
     return extended;
   }
 
-  private static boolean holdsDurably(Member member, long code) {
+  static boolean holdsDurably(Member member, long code) {
     long[] log = member.facts().durableLog();
     int index = (int) Member.indexOf(code);
     return log.length >= index && log[index - 1] == code;

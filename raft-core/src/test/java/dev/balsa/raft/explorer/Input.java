@@ -30,7 +30,12 @@ enum Input {
   /** A follower asks for a snapshot that its log does not need. */
   REPAIR("asks for a snapshot"),
   /** A leader's windows become narrow, or wide again. */
-  LIMIT("limits its windows");
+  LIMIT("limits its windows"),
+  /** Restarts as a founder on an empty disk, or on its old disk if it was emptied before. */
+  SWAP("changes disks");
+
+  /** Added to the argument of a crash that also keeps the next write, but not its hard state. */
+  static final int TORN = 1 << 8;
 
   static final int ARGUMENT_BITS = 24;
   private static final Input[] ALL = values();

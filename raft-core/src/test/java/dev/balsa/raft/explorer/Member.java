@@ -5,6 +5,7 @@ import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RoleType;
@@ -25,6 +26,7 @@ import java.util.Map;
  * @param batches the last index of each batch under way to the state machine, oldest first
  * @param files the snapshots that it holds: the codes of all entries that each stands for
  * @param wanted what it is to fetch, null if nothing
+ * @param spare the disk that was taken out of it
  * @param number in the order in which members' states were found
  * @param facts what the checks look at
  */
@@ -36,6 +38,7 @@ record Member(
     List<Long> batches,
     Map<EntryId, long[]> files,
     SnapshotFetch wanted,
+    SpareDisk spare,
     int number,
     Facts facts) {
 
@@ -63,6 +66,7 @@ record Member(
         batches,
         files,
         wanted,
+        spare,
         newNumber,
         new Facts(
             status.hardState().term(),
@@ -95,6 +99,32 @@ record Member(
     Fingerprint sink = new Fingerprint(timed);
     sink.put(node.status().self());
     node.encodeState(sink);
+    put(sink, disk);
+    sink.put(writes.size());
+    for (Ready ready : writes) {
+      put(sink, ready);
+    }
+    sink.put(batches.size());
+    batches.forEach(sink::put);
+    put(sink, files);
+    sink.put(spare.swaps());
+    put(sink, spare.files());
+    if (sink.putPresence(spare.log())) {
+      put(sink, spare.log());
+    }
+    if (sink.putPresence(wanted)) {
+      sink.put(wanted.from());
+      sink.put(wanted.snapshot());
+    }
+    return sink.value();
+  }
+
+  /** The snapshots that this incarnation of the member has sent or can send. */
+  Map<EntryId, long[]> filesOf(MemberId incarnation) {
+    return SpareDisk.isEmptied(incarnation) == (spare.swaps() == 1) ? files : spare.files();
+  }
+
+  private static void put(Fingerprint sink, FullLog disk) {
     sink.put(disk.image().hardState());
     sink.put(disk.image().snapshot());
     put(sink, disk.below());
@@ -102,23 +132,15 @@ record Member(
       sink.put(disk.corrupt());
     }
     sink.put(disk.image().entries());
-    sink.put(writes.size());
-    for (Ready ready : writes) {
-      put(sink, ready);
-    }
-    sink.put(batches.size());
-    batches.forEach(sink::put);
+  }
+
+  private static void put(Fingerprint sink, Map<EntryId, long[]> files) {
     sink.put(files.size());
     files.forEach(
         (id, content) -> {
           sink.put(id);
           put(sink, content);
         });
-    if (sink.putPresence(wanted)) {
-      sink.put(wanted.from());
-      sink.put(wanted.snapshot());
-    }
-    return sink.value();
   }
 
   private static void put(Fingerprint sink, Ready ready) {

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.model.ReadState;
 import dev.balsa.raft.model.Ready;
@@ -45,6 +46,7 @@ final class Turn {
   private final ArrayDeque<Ready> writes;
   private final ArrayDeque<Long> batches;
   private final TreeMap<EntryId, long[]> files;
+  private final SpareDisk spare;
   private SnapshotFetch wanted;
   private final List<Message> sent = new ArrayList<>();
   private final List<ReadState> reads = new ArrayList<>();
@@ -57,12 +59,15 @@ final class Turn {
     this.writes = new ArrayDeque<>(before.writes());
     this.batches = new ArrayDeque<>(before.batches());
     this.files = new TreeMap<>(before.files());
+    this.spare = before.spare();
     this.wanted = before.wanted();
   }
 
   /** A member that starts from this disk, with these snapshots on it. */
-  private Turn(Bounds bounds, MemberId self, FullLog disk, Map<EntryId, long[]> files) {
+  private Turn(
+      Bounds bounds, MemberId self, FullLog disk, Map<EntryId, long[]> files, SpareDisk spare) {
     this.bounds = bounds;
+    this.spare = spare;
     this.disk = disk;
     this.view = disk.copy();
     this.writes = new ArrayDeque<>();
@@ -86,6 +91,11 @@ final class Turn {
     if (self.equals(Bounds.SUCCESSOR)) {
       node.startAsReplacement(false);
     }
+    if (bounds.hasFoundingIds()) {
+      // Like a random id, it differs between any two starts that found the group.
+      long diskNumber = SpareDisk.isEmptied(self) ? 2 : 1;
+      node.setFoundingId(self.id() << 8 | diskNumber << 4 | found.hardState().term());
+    }
     if (disk.corrupt() != null) {
       Corruption.report(node, disk);
     }
@@ -97,17 +107,45 @@ final class Turn {
   /** A member of a new cluster. */
   static Outcome first(Bounds bounds, long id) {
     boolean isSuccessor = bounds.hasSuccessor() && id == bounds.members();
+    MemberId self = isSuccessor ? Bounds.SUCCESSOR : TestNode.memberId(id);
+    Turn turn = new Turn(bounds, self, emptyDisk(bounds, isSuccessor), Map.of(), SpareDisk.NONE);
+    turn.settle();
+    return turn.outcome();
+  }
+
+  private static FullLog emptyDisk(Bounds bounds, boolean isSuccessor) {
     long[] voters = TestNode.ids(bounds.voters());
     // An emptied directory is started with the founders, and knows no incarnation.
     Membership founders =
         bounds.isUnbound() || isSuccessor ? TestNode.voters(voters) : TestNode.boundVoters(voters);
     SnapshotMetadata nothing =
         SnapshotMetadata.bootstrap(founders.withFeatureLevel(bounds.hasSuccessor() ? 1 : 0));
-    FullLog empty = new FullLog(new LogImage(HardState.EMPTY, nothing));
-    Turn turn =
-        new Turn(bounds, isSuccessor ? Bounds.SUCCESSOR : TestNode.memberId(id), empty, Map.of());
-    turn.settle();
-    return turn.outcome();
+    return new FullLog(new LogImage(HardState.EMPTY, nothing));
+  }
+
+  private static Turn crashed(Bounds bounds, Member before, int argument) {
+    FullLog left = before.disk().copy();
+    int kept = argument % Input.TORN;
+    for (Ready ready : before.writes().subList(0, kept)) {
+      left.write(ready.persist(), before.files());
+    }
+    if (argument >= Input.TORN) {
+      Persist torn = before.writes().get(kept).persist();
+      left.write(new Persist(torn.reset(), torn.entries(), null, null, true), before.files());
+    }
+    return new Turn(bounds, before.node().status().self(), left, before.files(), before.spare());
+  }
+
+  private static Turn swapped(Bounds bounds, Member before) {
+    long id = before.node().status().self().id();
+    SpareDisk old = before.spare();
+    if (old.swaps() == 0) {
+      FullLog returning = bounds.swapsOf(id) > 1 ? before.disk() : null;
+      SpareDisk out = new SpareDisk(1, returning, before.files());
+      return new Turn(bounds, SpareDisk.emptied(id), emptyDisk(bounds, false), Map.of(), out);
+    }
+    SpareDisk out = new SpareDisk(2, null, before.files());
+    return new Turn(bounds, TestNode.memberId(id), old.log().copy(), old.files(), out);
   }
 
   /**
@@ -120,23 +158,27 @@ final class Turn {
   static Outcome of(Bounds bounds, Member before, int input, Message message, long[] content) {
     Turn turn;
     int argument = Input.argumentOf(input);
+    boolean restarts = Input.of(input) == Input.CRASH || Input.of(input) == Input.SWAP;
     try {
-      if (Input.of(input) == Input.CRASH) {
-        FullLog left = before.disk().copy();
-        for (Ready ready : before.writes().subList(0, argument)) {
-          left.write(ready.persist(), before.files());
-        }
-        turn = new Turn(bounds, before.node().status().self(), left, before.files());
+      if (restarts) {
+        turn =
+            Input.of(input) == Input.CRASH
+                ? crashed(bounds, before, argument)
+                : swapped(bounds, before);
       } else {
         turn = new Turn(bounds, before);
         turn.apply(Input.of(input), argument, message, content);
       }
       turn.settle();
-      turn.checkAfter(before, Input.of(input) == Input.CRASH);
+      turn.checkAfter(before, restarts);
     } catch (IllegalStateException | IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new SafetyViolation("No Failure: the member stops: " + e);
     }
-    return turn.outcome();
+    Outcome outcome = turn.outcome();
+    if (bounds.hasFoundingIds() && !restarts) {
+      FoundingChecks.check(before, message, outcome);
+    }
+    return outcome;
   }
 
   private void apply(Input input, int argument, Message message, long[] content) {
@@ -151,7 +193,11 @@ final class Turn {
       case APPLY -> node.onApplied(batches.poll());
       case CAMPAIGN -> node.campaign();
       case TICK -> node.tick(0);
-      case PROPOSE -> propose(command(argument));
+      case PROPOSE ->
+          propose(
+              bounds.hasFoundingIds()
+                  ? FoundingChecks.command(argument, node.status())
+                  : command(argument));
       case READ -> node.readIndex(new RequestId(1, argument + 1));
       case CHANGE -> node.proposeMembership(bounds.change(argument));
       case COMPACT -> compact();
@@ -160,7 +206,7 @@ final class Turn {
       case FORWARD -> node.forward(new RequestId(1, argument + 1), command(argument));
       case REPAIR -> repair(argument);
       case LIMIT -> node.setInflightLimits(argument == 0 ? 1 : 512, argument == 0 ? 1 : 1 << 20);
-      case CRASH -> throw new AssertionError("ends the node");
+      case CRASH, SWAP -> throw new AssertionError("ends the node");
     }
   }
 
@@ -234,6 +280,10 @@ final class Turn {
       before = now;
       ready.messages().forEach(this::send);
       view.write(ready.persist(), files);
+      view.image().followDroppedFounding(now);
+      if (bounds.hasFoundingIds() && !bounds.hasEmptied()) {
+        FoundingChecks.requireNoConflict(ready.violations());
+      }
       Corruption.check(
           ready, now, view, batches.isEmpty() ? now.appliedIndex() : batches.peekLast());
       reads.addAll(ready.reads());
@@ -324,7 +374,16 @@ final class Turn {
   private Outcome outcome() {
     Member after =
         new Member(
-            node, disk, view, List.copyOf(writes), List.copyOf(batches), files, wanted, -1, null);
+            node,
+            disk,
+            view,
+            List.copyOf(writes),
+            List.copyOf(batches),
+            files,
+            wanted,
+            spare,
+            -1,
+            null);
     return new Outcome(after, sent, reads);
   }
 }

@@ -16,6 +16,7 @@ import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MemberId;
@@ -33,11 +34,20 @@ final class Words {
         to.equals(Bounds.SUCCESSOR) ? ", for 4" : to.incarnation() == 0 ? ", unbound" : "";
     return "from "
         + Bounds.processOf(message.route().from())
+        + (SpareDisk.isEmptied(message.route().from()) ? "'" : "")
         + " t"
         + message.term()
         + " "
         + bodyOf(message)
-        + addressee;
+        + addressee
+        + (SpareDisk.isEmptied(to) ? ", for the emptied" : "")
+        + foundingOf(message.route());
+  }
+
+  private static String foundingOf(Route route) {
+    return route.founding().isNone()
+        ? ""
+        : (route.isFounded() ? ", founded " : ", founding ") + route.founding();
   }
 
   private static String bodyOf(Message message) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.explorer;
 
 import dev.balsa.raft.explorer.Bounds.Event;
+import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.testkit.SafetyViolation;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
@@ -28,12 +29,16 @@ final class World {
   private final Member[] members;
   private final Historian historian;
 
+  /** Takes the place of the historian if the group may be founded twice; otherwise null. */
+  private final FoundingHistorian foundings;
+
   World(Bounds bounds, Catalogue.TwinListener twins) {
     this.bounds = bounds;
     this.catalogue = new Catalogue(bounds, twins);
     this.size = bounds.members();
     this.members = new Member[size];
     this.historian = new Historian(bounds);
+    this.foundings = bounds.hasEmptied() ? new FoundingHistorian(bounds, catalogue) : null;
   }
 
   Catalogue catalogue() {
@@ -122,7 +127,7 @@ final class World {
     }
     if (member.wanted() != null) {
       Member source = catalogue.member(state[Bounds.processOf(member.wanted().from()) - 1]);
-      long[] content = source.files().get(member.wanted().snapshot().id());
+      long[] content = source.filesOf(member.wanted().from()).get(member.wanted().snapshot().id());
       if (content != null) {
         visitor.accept(at | Input.FETCH.code(catalogue.numberOf(content)));
       }
@@ -130,8 +135,22 @@ final class World {
     if (isLeft(state, Event.CRASH)) {
       for (int kept = 0; kept <= writes; kept++) {
         visitor.accept(at | Input.CRASH.code(kept));
+        if (kept < writes && mayTear(member, member.writes().get(kept).persist())) {
+          visitor.accept(at | Input.CRASH.code(kept + Input.TORN));
+        }
       }
     }
+    if (member.spare().swaps() < bounds.swapsOf(position + 1)) {
+      visitor.accept(at | Input.SWAP.code(0));
+    }
+  }
+
+  /** Not in later terms, where the log alone may not prove that the founding has committed. */
+  private boolean mayTear(Member member, Persist write) {
+    return bounds.hasFoundingIds()
+        && member.facts().term() == 1
+        && write.hardState() != null
+        && !write.entries().isEmpty();
   }
 
   private void forEachRequestOfFollower(int at, int[] state, IntConsumer visitor) {
@@ -156,7 +175,10 @@ final class World {
 
   /** One read at a time: the chronicle keeps no more. */
   private boolean mayRead(int[] state) {
-    return isLeft(state, Event.READ) && catalogue.chronicle(state[size]).read() == 0;
+    return isLeft(state, Event.READ)
+        && (foundings != null
+            ? used(state, Event.READ) == 0
+            : catalogue.chronicle(state[size]).read() == 0);
   }
 
   private int used(int[] state, Event event) {
@@ -170,7 +192,7 @@ final class World {
   private static Event costOf(int action) {
     return switch (Input.of(action)) {
       case RECEIVE -> (action & KEEP) != 0 ? Event.DUPLICATION : null;
-      case PERSIST, APPLY, CAMPAIGN, FETCH -> null;
+      case PERSIST, APPLY, CAMPAIGN, FETCH, SWAP -> null;
       case TICK -> Event.HEARTBEAT;
       case PROPOSE, FORWARD -> Event.PROPOSAL;
       case COMPACT -> Event.COMPACTION;
@@ -234,8 +256,11 @@ final class World {
     for (int i = 0; i < size; i++) {
       members[i] = i == acted ? step.after() : catalogue.member(state[i]);
     }
-    Chronicle before = catalogue.chronicle(state[size]);
     Member former = catalogue.member(state[acted]);
+    if (foundings != null) {
+      return foundings.note(state[size], former, step, members, acted, input);
+    }
+    Chronicle before = catalogue.chronicle(state[size]);
     Chronicle after = historian.note(before, former, step, members, acted, input);
     return after == before ? state[size] : catalogue.numberOf(after);
   }
@@ -245,7 +270,11 @@ final class World {
     for (int i = 0; i < size; i++) {
       members[i] = catalogue.member(state[i]);
     }
-    Historian.requireLogMatching(members);
+    if (foundings != null) {
+      foundings.check(state[size], members);
+    } else {
+      Historian.requireLogMatching(members);
+    }
   }
 
   static long hash(int[] state, int length) {
@@ -271,7 +300,10 @@ final class World {
                   + Words.of(catalogue.message(argument))
                   + ((action & KEEP) != 0 ? ", a copy" : "");
           case PROPOSE, FORWARD -> " " + (char) ('a' + argument);
-          case CRASH, TRANSFER -> " " + argument;
+          case CRASH ->
+              (argument >= Input.TORN ? " only the entries of the write after " : " ")
+                  + argument % Input.TORN;
+          case TRANSFER -> " " + argument;
           case LIMIT -> argument == 0 ? "" : " again";
           default -> "";
         };
