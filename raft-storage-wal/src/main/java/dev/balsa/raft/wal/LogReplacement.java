@@ -8,11 +8,15 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.spi.DirectoryState;
+import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.StateLostException;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.wal.format.CorruptionErrors;
 import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.fs.FileSystem;
+import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.segment.DataDirectory;
+import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.SetAside;
 import dev.balsa.raft.wal.segment.StateFile;
@@ -80,7 +84,11 @@ final class LogReplacement {
     try {
       wal = Wal.open(config);
     } catch (StateLostException e) {
-      return replace(plan(e, stored));
+      StateFile replacement = plan(e, stored);
+      if (!refuseIfOnlyShortened(e)) {
+        return replace(replacement);
+      }
+      wal = Wal.open(config);
     }
     StateFile plan;
     try {
@@ -94,6 +102,47 @@ final class LogReplacement {
     }
     wal.close();
     return replace(plan);
+  }
+
+  /**
+   * A log that lacks only its end is readable, and may be a copy that was taken while its member
+   * ran. Like any older copy it stays in place, refused, until peers show that it is not needed.
+   *
+   * @return false, with nothing changed, if the log does not open without its end file either
+   */
+  private boolean refuseIfOnlyShortened(StateLostException lost) throws IOException {
+    Path end = config.directory().resolve(DurableEnd.NAME);
+    AutoCloseable lock = DataDirectory.lock(config);
+    try {
+      LogIdentity identity = files.exists(end) ? identityWithout(end) : null;
+      if (identity == null) {
+        return false;
+      }
+      DirectoryState state = StateFile.stateOf(config, identity);
+      if (state.refusal() == null) {
+        String finding = String.valueOf(lost.getMessage());
+        state = state.refused(HandshakeRefusal.OLDER_COPY, finding).needingProof(true);
+      }
+      // Durable first: without the end file, only this keeps the shortened log from voting.
+      StateFile.of(identity, state).write(config);
+      files.delete(end);
+      files.syncDirectory(config.directory());
+      return true;
+    } finally {
+      DataDirectory.unlock(lock);
+    }
+  }
+
+  /** Rehearses a start without this file; null if the state is lost all the same. */
+  private @Nullable LogIdentity identityWithout(Path file) throws IOException {
+    FileSystem view = new RehearsalFileSystem(files);
+    view.delete(file);
+    WalConfig rehearsal = config.withFileSystem(view).withSpareExecutor(task -> {});
+    try (Wal wal = LogOpener.open(rehearsal, null, false)) {
+      return wal.identity();
+    } catch (StateLostException e) {
+      return null;
+    }
   }
 
   private StateFile plan(StateLostException lost, @Nullable StateFile stored) throws IOException {
