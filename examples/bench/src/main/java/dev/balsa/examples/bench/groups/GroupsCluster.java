@@ -4,12 +4,14 @@ package dev.balsa.examples.bench.groups;
 import dev.balsa.examples.bench.measure.DiskUsage;
 import dev.balsa.examples.bench.measure.MemberJvm;
 import dev.balsa.examples.bench.measure.Questions;
+import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** Three {@link GroupsHost} processes, and the number of groups that they are measured with. */
@@ -21,6 +23,9 @@ final class GroupsCluster implements AutoCloseable {
   private static final int MAX_AWAKE = 1_500;
 
   private static final int BATCH = 250;
+
+  /** The WAL fills so many with zeros in the background, which takes seconds on a busy disk. */
+  private static final int SPARE_SEGMENTS = 2;
 
   final int size;
   private final Path directory;
@@ -84,13 +89,25 @@ final class GroupsCluster implements AutoCloseable {
     return answers;
   }
 
-  /** The mean size of the hosts' directories. */
-  double diskMegabytes() throws IOException {
+  /** The mean size of the hosts' directories, once they have stopped growing. */
+  double diskMegabytes() throws IOException, InterruptedException {
     long bytes = 0;
     for (int id = 1; id <= HOSTS; id++) {
-      bytes += DiskUsage.bytes(MemberJvm.directory(directory, id));
+      Path log = MemberJvm.directory(directory, id);
+      Questions.await("spare segments in " + log, () -> completeSpares(log) >= SPARE_SEGMENTS);
+      bytes += DiskUsage.bytes(log);
     }
     return bytes / 1e6 / HOSTS;
+  }
+
+  private static long completeSpares(Path log) throws IOException {
+    int segmentBytes = WalConfig.of(log).segmentBytes();
+    try (Stream<Path> files = Files.list(log)) {
+      return files
+          .map(Path::toFile)
+          .filter(file -> file.getName().startsWith("spare-") && file.length() >= segmentBytes)
+          .count();
+    }
   }
 
   @Override
