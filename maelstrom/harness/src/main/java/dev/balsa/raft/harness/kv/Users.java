@@ -16,6 +16,7 @@ import dev.balsa.examples.kv.proto.Permission;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.raft.harness.json.Json;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
@@ -69,20 +70,42 @@ final class Users {
     if (tokens.isEmpty()) {
       Member member = first.waiting(SETUP_SECONDS, TimeUnit.SECONDS);
       AuthGrpc.AuthBlockingStub auth = auth(member);
-      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(ROOT).build());
-      auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(READER).build());
+      for (String role : List.of(ROOT, READER)) {
+        var add = AuthRoleAddRequest.newBuilder().setName(role).build();
+        retry(() -> succeeds(() -> auth.roleAdd(add), "role name already exists"));
+      }
       List<String> users = List.of(ROOT, READER, ADMIN);
       for (String user : users) {
-        auth.userAdd(
-            AuthUserAddRequest.newBuilder().setName(user).setPassword(FIRST_PASSWORD).build());
+        var add = AuthUserAddRequest.newBuilder().setName(user).setPassword(FIRST_PASSWORD).build();
+        retry(() -> succeeds(() -> auth.userAdd(add), "user name already exists"));
         String role = user.equals(READER) ? READER : ROOT;
-        auth.userGrantRole(
-            AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build());
+        var grant = AuthUserGrantRoleRequest.newBuilder().setUser(user).setRole(role).build();
+        retry(() -> auth.userGrantRole(grant));
       }
-      auth.authEnable(AuthEnableRequest.getDefaultInstance());
-      users.forEach(user -> authenticate(member, user, FIRST_PASSWORD));
+      // Once authentication is enabled, this anonymous call is refused.
+      var enable = AuthEnableRequest.getDefaultInstance();
+      retry(() -> succeeds(() -> auth.authEnable(enable), "user name is empty"));
+      users.forEach(user -> retry(() -> authenticate(member, user, FIRST_PASSWORD)));
     }
     return Json.body("enable-auth_ok");
+  }
+
+  /**
+   * Repeats a setup call that an election interrupted, until its deadline. The interrupted attempt
+   * may have taken effect.
+   */
+  private static void retry(Runnable call) {
+    while (true) {
+      try {
+        call.run();
+        return;
+      } catch (StatusRuntimeException e) {
+        if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
+          throw e;
+        }
+        Member.pause();
+      }
+    }
   }
 
   private ObjectNode setPermission(Member member, ObjectNode request) {
