@@ -109,7 +109,7 @@ class DurableGroupsTest {
   /** Leaves a tombstone for group 2, and a database with this identity in its place. */
   private void deleteAndPlant(UnaryOperator<String> identity) throws IOException {
     start();
-    settle(member.host.groupAsync(2, new FileTally(), ALONE));
+    assertThat(settle(member.host.groupAsync(2, new FileTally(), ALONE))).isCompleted();
     String own = Files.readString(identityOf(2));
     assertThat(settle(member.host.forceDeleteGroup(2))).isCompleted();
     Files.createDirectories(identityOf(2).resolveSibling("data"));
@@ -138,8 +138,8 @@ class DurableGroupsTest {
   @Test
   void anotherClustersDatabaseIsNotDeletedOnRequest() throws IOException {
     start();
-    settle(member.host.groupAsync(2, new FileTally(), ALONE));
-    settle(member.host.stopGroup(2));
+    assertThat(settle(member.host.groupAsync(2, new FileTally(), ALONE))).isCompleted();
+    assertThat(settle(member.host.stopGroup(2))).isCompleted();
     Files.writeString(identityOf(2), "another cluster");
     assertThat(settle(member.host.forceDeleteGroup(2))).isCompletedExceptionally();
     assertThat(member.host.isDeleted(2)).isFalse();

@@ -163,13 +163,14 @@ class SecondFoundingTest {
     var first = one.host.groupAsync(7, atOne, Members.of("1=m1"));
     var second = two.host.groupAsync(7, atTwo, Members.of("2=m2"));
     cluster.tick(30);
-    first.join().propose(Tally.command("x"));
-    second.join().propose(Tally.command("y"));
+    cluster.tickUntilDone(first.join().propose(Tally.command("x")));
+    cluster.tickUntilDone(second.join().propose(Tally.command("y")));
     cluster.tick(2);
     assertThat(first.join().status().last()).isEqualTo(second.join().status().last());
 
-    first.join().changeMembership(MembershipChange.none().addLearner(Member.of(2, "m2")));
-    first.join().propose(Tally.command("z"));
+    cluster.tickUntilDone(
+        first.join().changeMembership(MembershipChange.none().addLearner(Member.of(2, "m2"))));
+    cluster.tickUntilDone(first.join().propose(Tally.command("z")));
     cluster.tick(30);
     assertThat(atOne.commands()).containsExactly("x", "z");
     assertThat(atTwo.commands()).containsExactly("y");
