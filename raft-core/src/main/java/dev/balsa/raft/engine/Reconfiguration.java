@@ -13,6 +13,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Refusal.Reason;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.state.StateSink;
 import dev.balsa.raft.tracker.Progress;
 
@@ -28,10 +29,15 @@ import dev.balsa.raft.tracker.Progress;
  * leader that is choked may need one to get on.
  */
 final class Reconfiguration {
+  private static final long NEVER = -1;
+
   private final Raft raft;
   private final Leader leader;
   private final Replicator replicator;
   private final IncarnationBinding binding;
+
+  /** The tick at which a lost voter asked to be replaced. It counts for one election timeout. */
+  private long demotionAskedAt = NEVER;
 
   Reconfiguration(Raft raft, Leader leader, Replicator replicator) {
     this(raft, leader, replicator, new IncarnationBinding(raft, replicator));
@@ -47,11 +53,18 @@ final class Reconfiguration {
 
   /** The same for the twin {@code raft}. */
   Reconfiguration copy(Raft raft, Leader leader, Replicator replicator) {
-    return new Reconfiguration(raft, leader, replicator, binding.copy(raft, replicator));
+    Reconfiguration copy =
+        new Reconfiguration(raft, leader, replicator, binding.copy(raft, replicator));
+    copy.demotionAskedAt = demotionAskedAt;
+    return copy;
   }
 
   void encodeState(StateSink sink) {
     binding.encodeState(sink);
+    sink.put(demotionAskedAt != NEVER);
+    if (demotionAskedAt != NEVER) {
+      sink.putAge(raft.now(), demotionAskedAt, raft.config().electionTicks());
+    }
   }
 
   // ---------------------------------------------------------------- what is asked
@@ -206,6 +219,9 @@ final class Reconfiguration {
     if (replaces != 0 && current.featureLevel() < 1) {
       return;
     }
+    if (current.isVoter(member.id()) && !mayDemote(member.id())) {
+      return;
+    }
     // Never one swap: the quorums before and after it could have no incarnation in common.
     if (current.isVoter(member.id())) {
       MembershipChange demotion = MembershipChange.none().demote(member.id());
@@ -217,6 +233,28 @@ final class Reconfiguration {
       append(with(current, bound));
       replicator.onReplaced(bound);
     }
+  }
+
+  /**
+   * Whether a quorum of the other voters has answered since the request. A demotion takes effect
+   * when it is appended, so if another voter is lost too, the group would from then on need that
+   * one, even if the real directory of this one came back.
+   */
+  private boolean mayDemote(long id) {
+    if (demotionAskedAt == NEVER || raft.now() - demotionAskedAt >= raft.config().electionTicks()) {
+      demotionAskedAt = raft.now();
+    }
+    Membership next =
+        Changer.change(raft.membership(), MembershipChange.none().demote(id)).membership();
+    long self = raft.self().id();
+    long heardAt =
+        Quorum.of(next)
+            .reached(each -> each == self ? raft.now() : replicator.find(each).lastContact());
+    if (heardAt < demotionAskedAt) {
+      return false;
+    }
+    demotionAskedAt = NEVER;
+    return true;
   }
 
   private static Membership with(Membership membership, Member changed) {

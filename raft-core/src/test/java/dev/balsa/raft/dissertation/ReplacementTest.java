@@ -23,6 +23,7 @@ import dev.balsa.raft.model.PeerViolation;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.state.NumberSink;
 import dev.balsa.raft.testkit.Peer;
 import dev.balsa.raft.testkit.TestNode;
 import java.util.List;
@@ -88,6 +89,25 @@ class ReplacementTest {
 
     commit(leader).receive(request(3, 44, OLD));
     assertThat(leader.status().last()).as("a delayed request").isEqualTo(id(1, 3));
+  }
+
+  @Test
+  void aVoterIsDemotedOnlyAfterAQuorumOfTheOthersHasAnswered() {
+    TestNode leader = leader(intact()).tick(1);
+    long[] unasked = NumberSink.encodingOf(leader.raw());
+    leader.receive(request(3, NEW, OLD));
+    assertThat(NumberSink.encodingOf(leader.raw().copy())).isNotEqualTo(unasked);
+    leader.tick(1).receive(request(3, NEW, OLD));
+    assertThat(leader.status().membership().isVoter(3)).as("member 2 may be lost too").isTrue();
+
+    for (int i = 0; i < 100; i++) {
+      commit(leader).tick(1);
+    }
+    leader.receive(request(3, NEW, OLD));
+    assertThat(leader.status().membership().isVoter(3)).as("the old request has expired").isTrue();
+
+    commit(leader).tick(1).receive(request(3, NEW, OLD));
+    assertThat(leader.status().membership().isVoter(3)).isFalse();
   }
 
   @Test
