@@ -328,7 +328,7 @@ public final class GroupLoop<R> extends TickWheel.Timer
       onOtherFounding(message);
       return;
     }
-    if (repair.onMessage(message)) {
+    if (!founding.admits(message) || repair.onMessage(message)) {
       return;
     }
     if (!clients.isProbeAnswer(message)) {

@@ -2,6 +2,9 @@
 package dev.balsa.raft.node.reconfig;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Status;
@@ -9,6 +12,8 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.LogIdentity;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +33,9 @@ public final class GroupFounding {
   private final RawNode raw;
   private FirstElection rule = FirstElection.MAJORITY;
   private boolean isFounded;
+
+  /** The founders that have shown an empty log since all have been reachable. */
+  private final Set<Long> empty = new TreeSet<>();
 
   public GroupFounding(HostContext context, PeerDirectory peers, RawNode raw, long group) {
     this.context = context;
@@ -67,12 +75,37 @@ public final class GroupFounding {
             status.membership().voters());
       }
       rule = next;
+      empty.clear();
       raw.setFirstElection(next);
     }
   }
 
+  /**
+   * Whether the core may see this message. A refused directory supports a first leader only after
+   * every founder has shown an empty log. Being accepted shows less: a host accepts any directory
+   * until it has started the group, and the candidate may settle for a majority.
+   */
+  public boolean admits(Message message) {
+    if (isFounded || !isRefused() || !message.route().founding().isNone()) {
+      return true;
+    }
+    if (message instanceof RequestVoteResponse answer && answer.commit().index() == 0) {
+      empty.add(answer.from());
+    } else if (message instanceof RequestVote request && request.lastLog().index() == 0) {
+      empty.add(request.from());
+      Status status = raw.status();
+      return status.membership().members().stream()
+          .allMatch(each -> each.id() == status.self().id() || empty.contains(each.id()));
+    }
+    return true;
+  }
+
+  private boolean isRefused() {
+    return context.directory.state().wasRefused() && !peers.isSelfBound();
+  }
+
   private FirstElection ruleFor(Status status) {
-    if (!context.directory.state().wasRefused() || peers.isSelfBound()) {
+    if (!isRefused()) {
       return context.requiresAllFounders ? FirstElection.ALL_FOUNDERS : FirstElection.MAJORITY;
     }
     // A candidate that no peer has refused may settle for a majority, so it gets no vote either.
