@@ -163,7 +163,10 @@ public final class WalConfig {
     return with(draft -> draft.fileSystem = Objects.requireNonNull(files, "files"));
   }
 
-  /** Who writes segments ahead with zeros. {@code Runnable::run} keeps it in the caller. */
+  /**
+   * Who writes segments ahead with zeros, and records the durable end while the log runs. {@code
+   * Runnable::run} keeps it in the caller.
+   */
   public WalConfig withSpareExecutor(Executor executor) {
     return with(draft -> draft.spareExecutor = executor);
   }

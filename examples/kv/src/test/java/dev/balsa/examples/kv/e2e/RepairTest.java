@@ -101,6 +101,30 @@ class RepairTest {
   }
 
   @Test
+  void membersThatEachLostOtherSectorsRepairEachOther() throws IOException {
+    snapshotAll();
+    Client client = cluster.client(cluster.awaitLeader());
+    for (MemberProcess member : cluster.members()) {
+      client.put("sector/" + member.name(), "sector of " + member.name());
+      client.put("between", "keeps the holes apart");
+      // A linearizable read on each, so that no member writes two of these in one batch.
+      cluster.members().forEach(each -> cluster.client(each).get("between"));
+    }
+    cluster.members().forEach(MemberProcess::kill);
+    for (MemberProcess member : cluster.members()) {
+      StoredLog.zeroSectors(member.dataDirectory(), "sector of " + member.name(), 1);
+    }
+    cluster.startAll();
+    cluster.awaitServing();
+    for (MemberProcess member : cluster.members()) {
+      for (MemberProcess each : cluster.members()) {
+        assertThat(cluster.client(member).get("sector/" + each.name()))
+            .isEqualTo("sector of " + each.name());
+      }
+    }
+  }
+
+  @Test
   void anEmptiedMemberCatchesUpAlthoughTheLeadersSnapshotIsCorrupt() throws IOException {
     cluster.client(1).put("in the snapshot", "a value to corrupt");
     snapshotAll();

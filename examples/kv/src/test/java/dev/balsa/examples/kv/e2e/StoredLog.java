@@ -26,6 +26,16 @@ public final class StoredLog {
 
   /** Flips one bit of this text, in the newest file with this suffix that has it. */
   public static Path flip(Path directory, String suffix, String text) throws IOException {
+    return overwrite(directory, suffix, text, new byte[] {(byte) (text.charAt(0) ^ 1)}, 1);
+  }
+
+  /** Zeroes so many 4 KiB sectors of the log, from the one that holds this text. */
+  static void zeroSectors(Path directory, String text, int sectors) throws IOException {
+    overwrite(directory, ".wal", text, new byte[sectors * 4096], 4096);
+  }
+
+  private static Path overwrite(
+      Path directory, String suffix, String text, byte[] bytes, int alignment) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         int at =
@@ -34,7 +44,7 @@ public final class StoredLog {
                 : -1;
         if (at >= 0) {
           try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-            channel.write(ByteBuffer.wrap(new byte[] {(byte) (text.charAt(0) ^ 1)}), at);
+            channel.write(ByteBuffer.wrap(bytes), at - at % alignment);
           }
           return file;
         }
