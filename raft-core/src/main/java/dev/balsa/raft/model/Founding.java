@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.model;
 
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -45,5 +51,88 @@ public record Founding(long id, long index) {
   @Override
   public String toString() {
     return isNone() ? "none" : Long.toHexString(id);
+  }
+
+  /**
+   * Stores a configuration's founding as a line in its members' contexts, because version 1 of the
+   * format has no other place that earlier versions tolerate and preserve.
+   *
+   * <p>The line has the form of a client address, since commit c2f0d16d leaves those out of a
+   * member's note and uses only the first. It is in several contexts, so that it survives when a
+   * leader of that version removes or updates a member.
+   */
+  static final class Line {
+    private static final String PREFIX = Member.CLIENT_ADDRESS + "balsa-founding:";
+    private static final int LENGTH = PREFIX.length() + 32;
+    private static final Pattern LINE =
+        Pattern.compile(Pattern.quote(PREFIX) + "([0-9a-f]{16})([0-7][0-9a-f]{15})(?=\n|\\z)");
+
+    private Line() {}
+
+    /** The members' contexts as they are stored, in the order of the members. */
+    static List<String> write(Membership membership) {
+      Founding founding = membership.founding();
+      String line = line(founding);
+      // Where the service uses client addresses, an earlier version must not see a false one.
+      boolean hasClients = membership.members().stream().anyMatch(Line::isPreferred);
+      List<String> contexts = new ArrayList<>();
+      for (Member member : membership.members()) {
+        String context = member.context();
+        boolean carries = !founding.isNone() && (hasClients ? isPreferred(member) : fits(member));
+        // The reader takes the last such line, so one in the user's text is followed by a real one.
+        contexts.add(carries || LINE.matcher(context).find() ? context + line : context);
+      }
+      return contexts;
+    }
+
+    /** Whether some context can carry the line, and so can each one that must. */
+    static boolean hasSpace(Membership membership) {
+      List<Member> members = membership.members();
+      return (membership.founding().isNone() || members.stream().anyMatch(Line::fits))
+          && members.stream().allMatch(each -> fits(each) || !LINE.matcher(each.context()).find());
+    }
+
+    private static String line(Founding founding) {
+      HexFormat hex = HexFormat.of();
+      return PREFIX + hex.toHexDigits(founding.id()) + hex.toHexDigits(founding.index());
+    }
+
+    private static boolean isPreferred(Member member) {
+      return member.clientAddress().isPresent() && fits(member);
+    }
+
+    private static boolean fits(Member member) {
+      int bytes = member.context().getBytes(StandardCharsets.UTF_8).length;
+      return bytes + LENGTH <= MembershipCodec.MAX_CONTEXT_BYTES;
+    }
+
+    /** Moves the founding out of the contexts of a configuration that was just decoded. */
+    static Membership read(Membership stored) {
+      Founding founding = Founding.NONE;
+      List<Member> members = new ArrayList<>();
+      for (Member member : stored.members()) {
+        String context = member.context();
+        Matcher line = LINE.matcher(context);
+        int start = context.lastIndexOf(PREFIX);
+        while (start >= 0 && !line.region(start, context.length()).lookingAt()) {
+          start = context.lastIndexOf(PREFIX, start - 1);
+        }
+        if (start >= 0) {
+          long id = HexFormat.fromHexDigitsToLong(line.group(1));
+          long index = HexFormat.fromHexDigitsToLong(line.group(2));
+          // An earlier version stores any text, and what it has committed must stay readable.
+          founding = id == 0 || index == 0 ? Founding.NONE : new Founding(id, index);
+          context = context.substring(0, start) + context.substring(line.end());
+        }
+        members.add(
+            new Member(
+                member.memberId(),
+                member.witness(),
+                member.priority(),
+                member.autoPromote(),
+                context));
+      }
+      return stored.withMembers(members).withFounding(founding);
+    }
   }
 }

@@ -42,7 +42,7 @@ public final class MembershipCodec {
     require(membership.members().size() <= MAX_MEMBERS, "too many members");
     List<byte[]> contexts = new ArrayList<>(membership.members().size());
     int size = 1 + 1 + 4 + 4;
-    for (String stored : FoundingLine.write(membership)) {
+    for (String stored : Founding.Line.write(membership)) {
       byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
       contexts.add(context);
@@ -65,7 +65,7 @@ public final class MembershipCodec {
    * not, {@link #encode} omits it or throws.
    */
   public static boolean hasSpaceForFounding(Membership membership) {
-    return FoundingLine.hasSpace(membership);
+    return Founding.Line.hasSpace(membership);
   }
 
   private static int flags(Membership membership, Member member) {
@@ -86,7 +86,7 @@ public final class MembershipCodec {
    */
   public static Membership decode(EntryId id, byte[] bytes) {
     try {
-      return FoundingLine.read(decode(id, ByteBuffer.wrap(bytes)));
+      return Founding.Line.read(decode(id, ByteBuffer.wrap(bytes)));
     } catch (BufferUnderflowException e) {
       throw new IllegalArgumentException("a configuration ends before its end", e);
     }

@@ -129,7 +129,7 @@ class FoundingLineTest {
   @Test
   void whatAnEarlierVersionAppendsAfterTheLineIsKept() {
     String more = "\nmore" + PREFIX + "short";
-    assertThat(FoundingLine.read(of(Founding.NONE, "a:1" + LINE + more, "b:1")))
+    assertThat(Founding.Line.read(of(Founding.NONE, "a:1" + LINE + more, "b:1")))
         .isEqualTo(of(FOUNDING, "a:1" + more, "b:1"));
   }
 
@@ -138,7 +138,7 @@ class FoundingLineTest {
     String zero = "0".repeat(16);
     String one = "0".repeat(15) + "1";
     for (String numbers : List.of(zero + one, one + zero)) {
-      assertThat(FoundingLine.read(of(Founding.NONE, "a:1" + PREFIX + numbers)))
+      assertThat(Founding.Line.read(of(Founding.NONE, "a:1" + PREFIX + numbers)))
           .isEqualTo(of(Founding.NONE, "a:1"));
     }
   }
