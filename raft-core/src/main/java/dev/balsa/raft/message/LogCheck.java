@@ -6,16 +6,17 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Asks whether a group has gone on without the sender's log, or answers that. A member needs the
- * answer before it sets a readable log aside. The message changes no term and counts toward no
- * quorum. It is sent only to peers whose handshake states a {@linkplain
- * dev.balsa.raft.spi.Transport.Handshake#stage stage}. An answer repeats the fields of its query.
+ * answer before it sets a readable log aside, and compares one entry with its first leader after
+ * each start. The message changes no term and counts toward no quorum. It is sent only to peers
+ * whose handshake states a {@linkplain dev.balsa.raft.spi.Transport.Handshake#stage stage}. An
+ * answer repeats the fields of its query.
  *
  * @param route sender and receiver; an answer names the incarnation that the group has bound
- * @param term the term of the last entry in the log that is to be set aside
+ * @param term the term that the group must have reached
  * @param kind what is said
- * @param entry the last entry that this log knows to be committed; its term is 0 if the entry could
- *     not be read
- * @param checksum that entry's checksum, unless its term is 0
+ * @param entry the last entry that this log knows to be committed; its term is 0 if that is not
+ *     known
+ * @param checksum that entry's checksum; 0 if it is not known
  * @param commit the index that the group must have committed; above the entry's if a database is
  *     ahead of the log
  */
@@ -29,10 +30,12 @@ public record LogCheck(Route route, long term, Kind kind, EntryId entry, int che
     QUERY,
     /** The sender has a leader, and has committed that entry. */
     HELD,
-    /** The sender has a leader, and has another entry there or has not committed that far. */
+    /** The sender has a leader, and has not committed that far. */
     MISSING,
     /** The sender's replica was removed from the group, or deleted. */
-    LEFT
+    LEFT,
+    /** The sender has a leader, and has another entry at that index. */
+    DIFFERENT
   }
 
   /** The answer to this query. */

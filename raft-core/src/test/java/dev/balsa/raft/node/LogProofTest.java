@@ -94,8 +94,9 @@ class LogProofTest {
     assertKept(1, "lacks the committed entry");
   }
 
-  @Test
-  void aLeaderThatContradictsACommittedEntryFailsTheMember() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLeaderThatContradictsACommittedEntryFailsTheMember(boolean isSameTerm) {
     hosts.stopAll();
     MemoryLogEngine two = hosts.member(2).disk.copy();
     MemoryLogEngine three = hosts.member(3).disk.copy();
@@ -106,8 +107,12 @@ class LogProofTest {
     hosts.stopAll();
     hosts.start(2, two);
     hosts.start(3, three);
-    hosts.restart(cluster.leader().id);
-    hosts.write("restored");
+    if (!isSameTerm) {
+      hosts.restart(cluster.leader().id);
+    }
+    for (int i = 0; i < 10; i++) {
+      hosts.write("restored");
+    }
     try (CapturedLog log = new CapturedLog()) {
       hosts.restart(1);
       cluster.tickUntil(() -> hosts.member(1).node().state() == NodeState.FAILED);
@@ -126,8 +131,9 @@ class LogProofTest {
     assertKept(1, "until group 2 is shown");
 
     cluster.tickUntilDone(hosts.member(2).host.forceDeleteGroup(2));
-    assertKept(1, "until group 2 is shown");
     cluster.tickUntilDone(hosts.member(3).host.forceDeleteGroup(2));
+    assertKept(1, "call forceDeleteGroup(2) here");
+    cluster.tickUntilDone(hosts.member(1).host.forceDeleteGroup(2));
     assertProven(1);
   }
 
@@ -168,5 +174,36 @@ class LogProofTest {
     cluster.tick(100);
     assertThat(backup.directoryState().refusal()).isEqualTo(HandshakeRefusal.OLDER_COPY);
     assertThat(cluster.leaderOrNull()).isNull();
+  }
+
+  @Test
+  void aCompactedLogIsComparedByItsSnapshotsTerm() throws IOException {
+    hosts = new OperatedCluster(1, options -> options.repair(true).trailingEntries(0));
+    cluster = hosts.cluster;
+    MemoryLogEngine two = hosts.member(2).disk.copy();
+    MemoryLogEngine three = hosts.member(3).disk.copy();
+    hosts.write("real");
+    hosts.write("real");
+    cluster.tickUntilDone(hosts.member(1).node().takeSnapshot());
+    cluster.tick(3);
+    hosts.stopAll();
+    hosts.start(2, two.reopen());
+    hosts.start(3, three.reopen());
+    for (int i = 0; i < 5; i++) {
+      hosts.write("restored");
+    }
+    startWithFinding(1, hosts.member(1).disk);
+    assertKept(1, "lacks the committed entry");
+  }
+
+  @Test
+  void aPeerThatCannotAnswerIsNamed() throws IOException {
+    TestMember leader = cluster.leader();
+    TestMember copy = cluster.follower();
+    cluster.all().forEach(member -> member.transport.reportFeatureLevel(1));
+    startWithFinding(copy.id, hosts.stop(copy.id));
+    cluster.tick(1);
+    cluster.other(leader, copy).transport.connectTo(copy.id);
+    assertKept(copy.id, "cannot answer; upgrade it");
   }
 }

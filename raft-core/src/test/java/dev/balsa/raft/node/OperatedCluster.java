@@ -4,6 +4,7 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.model.Founding;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /** Three members that have written "a", and what an operator can do to their directories. */
 final class OperatedCluster {
@@ -11,7 +12,11 @@ final class OperatedCluster {
   private long incarnations = 9_000;
 
   OperatedCluster(int groups, boolean repair) {
-    cluster = new TestCluster(3, groups, options -> options.repair(repair));
+    this(groups, options -> options.repair(repair));
+  }
+
+  OperatedCluster(int groups, Consumer<NodeOptions.Builder> options) {
+    cluster = new TestCluster(3, groups, options);
     cluster.tick(40);
     write("a");
   }

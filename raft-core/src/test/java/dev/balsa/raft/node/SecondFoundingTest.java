@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -100,7 +101,7 @@ class SecondFoundingTest {
       TestMember accident = hosts.member(id);
       assertThat(accident.node().state()).isEqualTo(NodeState.FAILED);
       assertThat(accident.status().foundingConflict())
-          .contains("earlier founding", "keeps its files");
+          .contains("another founding", "keeps its files");
       assertThat(conflicts(id)).isEqualTo(1);
       assertThatThrownBy(() -> hosts.restart(accident.id))
           .isInstanceOf(PeerRefusalException.class)
@@ -177,5 +178,51 @@ class SecondFoundingTest {
     assertThat(first.join().status().foundingConflict()).contains("founded twice", "join(...)");
     assertThat(second.join().status().foundingConflict()).contains("founded twice", "join(...)");
     assertThat(one.status().foundingConflict()).as("the other group").isEmpty();
+  }
+
+  @Test
+  void aLaggingPeersRefusalDoesNotStopAShardThatHasNotBoundItYet() {
+    cluster = new TestCluster(5, 1, options -> options.repair(true));
+    cluster.tick(40);
+    TestMember leader = cluster.leader();
+    TestMember lagging = cluster.other(leader);
+    TestMember readded = cluster.other(leader, lagging);
+    cluster.crash(lagging.id);
+    cluster.tick(30);
+    await(leader.node().changeMembership(MembershipChange.none().remove(readded.id)));
+    cluster.tick(30);
+    cluster.crash(readded.id);
+    readded.contacts = Members.of(leader.id + "=m" + leader.id);
+    readded.disk = TestCluster.disk(readded.id, 9_999);
+    cluster.start(readded.id);
+    await(
+        leader
+            .node()
+            .changeMembership(
+                MembershipChange.none()
+                    .addVoter(Member.of(readded.id, "m" + readded.id).bound(9_999))));
+    Members founders =
+        readded
+            .contacts
+            .and(readded.id, "m" + readded.id, "")
+            .and(lagging.id, "m" + lagging.id, "");
+    RaftNode<Integer> other = await(leader.host.groupAsync(7, new Tally(), founders));
+    RaftNode<Integer> shard = await(readded.host.groupAsync(7, new Tally(), founders));
+    cluster.tick(80);
+    if (!TestMember.leads(shard)) {
+      await(other.transferLeadership(readded.id));
+    }
+
+    cluster.network.cut(leader.id, lagging.id);
+    cluster.start(lagging.id);
+    cluster.tick(3);
+    cluster.network.healAll();
+    cluster.tick(100);
+    assertThat(await(shard.propose(Tally.command("x")))).isEqualTo(1);
+  }
+
+  private <T> T await(CompletableFuture<T> future) {
+    cluster.tickUntilDone(future);
+    return future.join();
   }
 }

@@ -6,10 +6,12 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.DirectorySwap;
+import dev.balsa.raft.wal.segment.StateFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -108,6 +110,29 @@ public final class OfflineRecovery {
         DataDirectory.unlock(lock);
       }
     }
+  }
+
+  /**
+   * Lets the groups start again that this member stopped because it took their founding for a
+   * second, accidental one. Stop the other founding's members first, or they are stopped again.
+   * Unlike the other operations it keeps the cluster id and rewrites no log.
+   */
+  public RecoveryReport reinstate() throws IOException {
+    return open(
+        !isDryRun,
+        log -> {
+          DirectoryState state = StateFile.stateOf(config, log.identity);
+          if (state.supersededGroups().isEmpty()) {
+            return unchanged(log, List.of("no group here was stopped as a second founding"));
+          }
+          if (!isDryRun) {
+            StateFile.of(log.identity, state.superseded(List.of())).write(config);
+            config
+                .fileSystem()
+                .copyOwner(config.directory(), config.directory().resolve(StateFile.NAME));
+          }
+          return unchanged(log, List.of());
+        });
   }
 
   /** Reports what can be read, and changes nothing. */

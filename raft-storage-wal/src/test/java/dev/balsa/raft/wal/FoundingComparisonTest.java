@@ -85,4 +85,19 @@ class FoundingComparisonTest {
     recovery.forceMembership();
     assertThat(recovery.inspect().memberships().get(1L).founding()).isEqualTo(Founding.NONE);
   }
+
+  @Test
+  void reinstatingLetsAStoppedFoundingStartAgain() throws IOException {
+    WalConfig real = log("real", 0xa, 10, 1, 1);
+    try (Wal wal = Wal.open(real)) {
+      wal.store(wal.directoryState().onceRefused().superseded(List.of(1L)));
+    }
+    assertThat(OfflineRecovery.of(real).withDryRun(true).reinstate().warnings()).isEmpty();
+    assertThat(OfflineRecovery.of(real).reinstate().warnings()).isEmpty();
+    try (Wal wal = Wal.open(real)) {
+      assertThat(wal.directoryState().supersededGroups()).isEmpty();
+      assertThat(wal.directoryState().wasRefused()).isTrue();
+    }
+    assertThat(OfflineRecovery.of(real).reinstate().warnings()).hasSize(1);
+  }
 }

@@ -113,7 +113,7 @@ final class Messages {
           new LogCheck(
               route,
               term,
-              LogCheck.Kind.values()[random.nextInt(4)],
+              LogCheck.Kind.values()[random.nextInt(5)],
               id(),
               random.nextInt(),
               anyLong());

@@ -152,7 +152,7 @@ class CopiedDirectoryTest {
 
     RaftNode<Long> survivor = start(3);
     await(() -> one.state() == NodeState.FAILED && two.state() == NodeState.FAILED);
-    assertThat(one.status().foundingConflict()).contains("member 3 holds an earlier founding");
+    assertThat(one.status().foundingConflict()).contains("member 3 holds another founding");
     awaitWrite(survivor);
   }
 }

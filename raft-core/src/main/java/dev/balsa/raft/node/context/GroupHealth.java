@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -75,6 +76,18 @@ public final class GroupHealth {
     if (uncount() && !context.state.outlivesGroups) {
       context.state.fail("group " + id + ", the last one, could not go on", reason);
     }
+  }
+
+  /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
+  public void failForContradiction(long leader, String detail) {
+    fail(
+        "the leader contradicts a committed entry",
+        new IllegalStateException(
+            "leader "
+                + MemberId.text(leader)
+                + " has other entries than those committed here ("
+                + detail
+                + "), so a quorum has lost writes or was restored from a backup. This directory may hold their only copy: keep it, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"));
   }
 
   /** Called by the group's loop once the group has stopped: no exception can keep it from that. */

@@ -55,6 +55,9 @@ public final class OwnDirectory {
   /** Why the state could not be stored; null if it is durable. */
   private volatile @Nullable IOException storeFailure;
 
+  /** A finding that holds for this run only; null if there is none. */
+  private volatile @Nullable String suspicion;
+
   private volatile Runnable proofSearch = () -> {};
 
   OwnDirectory(LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops) {
@@ -78,12 +81,26 @@ public final class OwnDirectory {
   /** Whether messages may be taken: there is no finding, none on its way, and no unstored state. */
   public boolean isTrusted() {
     // In this order, because a suspension ends after its finding is set.
-    return suspensions.get() == 0 && state.refusal() == null && storeFailure == null;
+    return suspensions.get() == 0 && !hasFinding() && storeFailure == null;
   }
 
   /** Whether this directory is known to be out of date, so that nothing may be served from it. */
   public boolean hasFinding() {
-    return state.refusal() != null;
+    return state.refusal() != null || suspicion != null;
+  }
+
+  /** What is wrong with this directory, for people; empty if nothing. */
+  public String finding() {
+    return state.refusal() != null ? state.finding() : Objects.requireNonNullElse(suspicion, "");
+  }
+
+  /**
+   * As {@link #refuse} with repair on, but stores nothing until there is a proof. For what a wrong
+   * mount would explain as well, so that a start with the right one is not affected.
+   */
+  public void suspect(String finding) {
+    suspicion = finding;
+    loops.post(Broadcast.Receiver::onDirectoryChanged);
   }
 
   /** Whether {@link #retry} is to be called from time to time. */
@@ -93,7 +110,7 @@ public final class OwnDirectory {
 
   /** Whether the member stays up to ask if its out-of-date log may be set aside. */
   public boolean awaitsProof() {
-    return state.needsProof() && mayRepair();
+    return (state.refusal() == null ? suspicion != null : state.needsProof()) && mayRepair();
   }
 
   /** Names what asks the peers for the proof that a finding needs; run by the fetch worker. */
@@ -264,8 +281,9 @@ public final class OwnDirectory {
    * @return the exception to stop with; null if that could not be stored yet
    */
   public synchronized @Nullable PeerRefusalException onProof() {
-    HandshakeRefusal reason = Objects.requireNonNull(state.refusal());
-    DirectoryState proven = state.needingProof(false);
+    HandshakeRefusal reason =
+        Objects.requireNonNullElse(state.refusal(), HandshakeRefusal.OLDER_COPY);
+    DirectoryState proven = state.refused(reason, finding()).needingProof(false);
     try {
       storage.store(proven);
     } catch (IOException e) {

@@ -136,12 +136,18 @@ final class MachineStart<R> {
           || context.directory.obstacle(groups) != null) {
         throw e;
       }
-      String finding =
-          "the database of group "
-              + health.id()
-              + " is ahead of the log, which has lost entries or is an older copy";
-      context.directory.onDatabaseAhead(health.id(), durable.indexAheadOfOwnLog());
-      context.directory.refuse(HandshakeRefusal.OLDER_COPY, finding, groups);
+      String database = "the database of group " + health.id();
+      if (durable.indexAheadOfOwnLog() == 0) {
+        context.directory.suspect(
+            database
+                + " belongs to another log of this member: this log is an older copy, or the wrong machine directory is mounted");
+      } else {
+        context.directory.onDatabaseAhead(health.id(), durable.indexAheadOfOwnLog());
+        context.directory.refuse(
+            HandshakeRefusal.OLDER_COPY,
+            database + " is ahead of the log, which has lost entries or is an older copy",
+            groups);
+      }
       isAhead = true;
       return durable;
     }

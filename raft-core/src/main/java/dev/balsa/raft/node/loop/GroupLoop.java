@@ -128,7 +128,8 @@ public final class GroupLoop<R> extends TickWheel.Timer
     this.sleep = new GroupSleep(context, this, raw, clock, host.hostLinks());
     this.snapshots = new GroupSnapshots(context, this, raw, applier, host.log());
     this.retries = new Retries(context, this);
-    this.repair = new GroupRepair(context, this, raw, snapshots, host.log());
+    this.repair =
+        new GroupRepair(context, this, raw, snapshots, host.log(), host.peers().reports());
     this.self = self;
     this.replacement = replacement;
     this.events = new GroupEventLog(status, () -> raw.firstCorruptIndex() != 0);

@@ -139,24 +139,10 @@ final class ReadyWork<R> {
             violation.detail());
       }
       if (violation.kind() == PeerViolation.Kind.TRUNCATES_COMMITTED) {
-        failForConflict(violation);
+        group.health().failForContradiction(violation.from(), violation.detail());
       }
       LOG.debug("group {}: dropped a message: {}", group.id(), violation);
     }
-  }
-
-  /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
-  private void failForConflict(PeerViolation violation) {
-    group
-        .health()
-        .fail(
-            "the leader contradicts a committed entry",
-            new IllegalStateException(
-                "leader "
-                    + MemberId.text(violation.from())
-                    + " has other entries than those committed here ("
-                    + violation.detail()
-                    + "), so a quorum has lost writes or was restored from a backup. This directory is unchanged and may hold their only copy: keep it, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"));
   }
 
   /** Answers come before the entries that they name, so that these find who waits for them. */

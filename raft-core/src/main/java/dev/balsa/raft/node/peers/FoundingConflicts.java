@@ -12,6 +12,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,10 +41,12 @@ public final class FoundingConflicts {
   private record Conflict(String description, long seenAtNanos, boolean isFinal) {}
 
   private final HostContext context;
+  private final LongPredicate isBoundByAnyGroup;
   private final long lingerNanos;
   private final Map<Long, Conflict> conflicts = new ConcurrentHashMap<>();
 
-  FoundingConflicts(HostContext context) {
+  FoundingConflicts(HostContext context, LongPredicate isBoundByAnyGroup) {
+    this.isBoundByAnyGroup = isBoundByAnyGroup;
     this.context = context;
     this.lingerNanos =
         LINGER_ELECTIONS * context.options.tick().toNanos() * context.options.electionTicks();
@@ -83,7 +86,9 @@ public final class FoundingConflicts {
     }
     Conflict seen = new Conflict(description, context.clock.nanoTime(), false);
     conflicts.merge(group.id(), seen, (known, now) -> known.isFinal ? known : now);
-    if (!route.to().matches(context.identity.member()) && isAccident(group, route.from().id())) {
+    if (!route.to().matches(context.identity.member())
+        && !isBoundByAnyGroup.test(route.from().id())
+        && isAccident(group, route.from().id())) {
       context.directory.suspendFor(() -> supersede(group, route.from().id()));
     }
   }
@@ -113,11 +118,11 @@ public final class FoundingConflicts {
     }
     PeerRefusalException reason =
         superseded(
-            "member "
+            "the group was founded twice: member "
                 + MemberId.text(peer)
-                + " holds an earlier founding of the group, and this one ("
+                + " holds another founding, and this one ("
                 + group.membership().founding()
-                + ") was made without it by members with empty directories");
+                + ") has never had that member");
     conflicts.put(group.id(), new Conflict(String.valueOf(reason.getMessage()), 0, true));
     // Or a restart would serve again whenever that peer is unreachable.
     context.directory.setSuperseded(group.id(), true);
@@ -128,7 +133,7 @@ public final class FoundingConflicts {
   public void requireNotSuperseded(long group) {
     if (context.directory.state().supersededGroups().contains(group)) {
       throw superseded(
-          "group " + group + " was founded twice, and this replica comes from the second founding");
+          "group " + group + " was founded twice, and this replica was stopped for that");
     }
   }
 
@@ -136,8 +141,6 @@ public final class FoundingConflicts {
     return new PeerRefusalException(
         HandshakeRefusal.WRONG_CLUSTER,
         finding
-            + ". This replica serves nothing and keeps its files. Give the member its real data"
-            + " directory; if that is lost, move this one away and join with an empty one. To keep"
-            + " what was written here, use 'wal export' or 'wal force-membership'");
+            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and join with an empty one. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it");
   }
 }

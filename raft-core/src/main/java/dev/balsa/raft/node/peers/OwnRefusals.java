@@ -174,8 +174,11 @@ final class OwnRefusals {
       context.directory.onRefusedUnbound();
     }
     // Any other cluster may only be a founder that was given a wrong token.
+    // A peer that some group here has bound shares its history, and only lags.
     boolean isCertain =
-        refused.reason() == HandshakeRefusal.WRONG_INCARNATION || refused.isRecovered();
+        refused.isRecovered()
+            || (refused.reason() == HandshakeRefusal.WRONG_INCARNATION
+                && peers.bindingOf(peer) == null);
     for (PeerGroup group : groups.all()) {
       Membership membership = group.membership();
       if (isCertain

@@ -133,7 +133,7 @@ public final class PeerDirectory {
   public PeerDirectory(HostContext context, GroupTable<?> running) {
     this.running = running;
     this.ownRun = new OwnRun(context, reports);
-    this.conflicts = new FoundingConflicts(context);
+    this.conflicts = new FoundingConflicts(context, id -> bindingOf(id) != null);
     this.context = context;
     this.retryAtNanos = context.clock.nanoTime();
     this.electionNanos = context.options.electionTicks() * context.options.tick().toNanos();

@@ -12,6 +12,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerGroup;
+import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.storage.LogWorker;
@@ -30,6 +31,7 @@ public final class GroupRepair {
   private final EntryRepair entries;
   private final SnapshotRepair snapshot;
   private final EntryServer server;
+  private final FirstLeaderCheck firstLeader;
 
   /** To be created before the core gets any input. */
   public GroupRepair(
@@ -37,7 +39,9 @@ public final class GroupRepair {
       GroupHandle group,
       RawNode raw,
       GroupSnapshots snapshots,
-      LogWorker log) {
+      LogWorker log,
+      PeerReports reports) {
+    this.firstLeader = new FirstLeaderCheck(context, group, raw, reports);
     this.entries = new EntryRepair(context, group, raw, snapshots, log);
     this.snapshot = new SnapshotRepair(context, group, raw, snapshots);
     this.server = new EntryServer(context, group, raw, snapshots, entries::refresh);
@@ -73,6 +77,7 @@ public final class GroupRepair {
 
   /** Looks at a peer's message before the core does; returns whether that is all it needs. */
   public boolean onMessage(Message message) {
+    firstLeader.onMessage(message);
     if (message instanceof AppendEntries append) {
       // A leader resends what is not acknowledged, which works at every feature level.
       entries.offer(append.entries());

@@ -5,7 +5,6 @@ import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.LogCheck.Kind;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
-import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
@@ -14,13 +13,11 @@ import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Task;
-import java.io.IOException;
-import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives every {@link LogCheck}: answers queries, and passes answers to the {@link LogProof}.
+ * Receives every {@link LogCheck}: answers queries, and passes answers to the class that asked.
  *
  * <p><b>Threads.</b> The transport's; the fetch worker does the work.
  */
@@ -49,8 +46,10 @@ public final class LogCheckServer {
                 waiting.leave(0);
                 if (check.kind() == Kind.QUERY) {
                   onQuery(group, check);
-                } else {
+                } else if (context.directory.hasFinding()) {
                   proof.onAnswer(group, check);
+                } else {
+                  FirstLeaderCheck.onAnswer(context, groups.find(group), check);
                 }
               }));
     }
@@ -81,27 +80,28 @@ public final class LogCheckServer {
     if (status.leader() == 0 || status.hardState().term() < query.term()) {
       return null;
     }
-    if (status.hardState().commit() < query.commit()) {
-      return status.leader() == status.self().id() ? Kind.MISSING : null;
-    }
+    boolean leads = status.leader() == status.self().id();
     long index = query.entry().index();
-    if (query.entry().term() == 0 || index < status.firstIndex()) {
-      return Kind.HELD;
-    }
-    try {
-      List<Entry> found = context.storage.read(status.group(), new IndexRange(index, index), 1);
-      if (found.isEmpty()) {
+    // A leader holds every committed entry, also before it knows that it is.
+    long certain =
+        Math.min(status.durableIndex(), leads ? Long.MAX_VALUE : status.hardState().commit());
+    if (query.entry().term() != 0
+        && index >= status.firstIndex()
+        && index <= status.last().index()) {
+      Entry own = index <= certain ? StoredEntries.read(context, status.group(), index) : null;
+      if (own == null) {
         return null;
       }
       // A quorum that was restored from backups may have used this term and index again.
-      Entry own = found.get(0);
-      return own.id().equals(query.entry()) && own.crc() == query.checksum()
-          ? Kind.HELD
-          : Kind.MISSING;
-    } catch (IOException e) {
-      // The peer asks again, and asks others.
-      return null;
+      if (!own.id().equals(query.entry())
+          || (query.checksum() != 0 && own.crc() != query.checksum())) {
+        return Kind.DIFFERENT;
+      }
     }
+    if (status.hardState().commit() < query.commit()) {
+      return leads ? Kind.MISSING : null;
+    }
+    return Kind.HELD;
   }
 
   private void send(long group, LogCheck answer) {

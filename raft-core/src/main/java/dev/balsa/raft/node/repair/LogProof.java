@@ -6,7 +6,6 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
-import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -24,9 +23,7 @@ import dev.balsa.raft.node.storage.LogWorker;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -48,16 +45,15 @@ public final class LogProof {
     final long group;
     final Membership membership;
     final long commit;
-    final long lastTerm;
-    final Set<Long> left = new TreeSet<>();
+    final EntryId last;
     @Nullable LogCheck query;
     String objection = "no member with a leader has answered; start the other members";
 
-    Claim(long group, Membership membership, long commit, long lastTerm) {
+    Claim(long group, Membership membership, long commit, EntryId last) {
       this.group = group;
       this.membership = membership;
       this.commit = commit;
-      this.lastTerm = lastTerm;
+      this.last = last;
     }
   }
 
@@ -149,10 +145,12 @@ public final class LogProof {
         last.index() == 0 || (last.index() == 1 && membership.founding().index() == 1);
     return isEmpty && context.directory.databaseIndex(id) == 0
         ? null
-        : new Claim(id, membership, commit, last.term());
+        : new Claim(id, membership, commit, last);
   }
 
   private void ask() {
+    // The operator has given those up.
+    unproven.keySet().removeIf(context.storage::isDeleted);
     if (unproven.isEmpty()) {
       finish();
       return;
@@ -160,7 +158,12 @@ public final class LogProof {
     for (Claim claim : unproven.values()) {
       LogCheck query = queryOf(claim);
       for (Member member : claim.membership.members()) {
-        if (member.id() != query.from() && !reports.lacksStage(member.id())) {
+        if (reports.lacksStage(member.id())) {
+          claim.objection =
+              "member "
+                  + MemberId.text(member.id())
+                  + " cannot answer; upgrade it, or its custom transport";
+        } else if (member.id() != query.from()) {
           Route route =
               new Route(
                   query.route().from(),
@@ -187,30 +190,22 @@ public final class LogProof {
     long commit = Math.max(claim.commit, context.directory.databaseIndex(claim.group));
     LogCheck query = claim.query;
     if (query == null || query.commit() < commit) {
-      Entry entry = read(claim.group, claim.commit);
+      // A compacted or corrupt entry has no checksum to compare.
+      Entry entry = StoredEntries.read(context, claim.group, claim.commit);
+      EntryId compacted =
+          claim.last.index() == claim.commit ? claim.last : new EntryId(0, claim.commit);
       MemberId self = context.identity.member();
       query =
           new LogCheck(
               new Route(self, self),
-              claim.lastTerm,
+              claim.last.term(),
               LogCheck.Kind.QUERY,
-              entry == null ? new EntryId(0, claim.commit) : entry.id(),
+              entry == null ? compacted : entry.id(),
               entry == null ? 0 : entry.crc(),
               commit);
       claim.query = query;
     }
     return query;
-  }
-
-  /** Null if the entry is compacted or corrupt; the founding and the index then have to do. */
-  private @Nullable Entry read(long group, long index) {
-    try {
-      List<Entry> found =
-          index == 0 ? List.of() : context.storage.read(group, new IndexRange(index, index), 1);
-      return found.isEmpty() ? null : found.get(0);
-    } catch (IOException e) {
-      return null;
-    }
   }
 
   void onAnswer(long group, LogCheck answer) {
@@ -221,10 +216,12 @@ public final class LogProof {
     }
     String peer = "member " + MemberId.text(answer.from());
     if (answer.kind() == LogCheck.Kind.LEFT) {
-      claim.left.add(answer.from());
-      if (hasQuorumLeft(claim)) {
-        unproven.remove(group);
-      }
+      // No proof: the group may have been deleted, or reduced to this member alone.
+      claim.objection =
+          peer
+              + " has left the group; if the whole group was deleted, call forceDeleteGroup("
+              + group
+              + ") here";
     } else if (!isSameFounding(claim, answer.route())) {
       claim.objection =
           peer
@@ -233,7 +230,7 @@ public final class LogProof {
               + ", not "
               + claim.membership.founding()
               + "; give the other members their real directories";
-    } else if (answer.kind() == LogCheck.Kind.MISSING) {
+    } else if (answer.kind() != LogCheck.Kind.HELD) {
       claim.objection =
           peer
               + " lacks the committed entry "
@@ -245,15 +242,6 @@ public final class LogProof {
     if (unproven.isEmpty()) {
       finish();
     }
-  }
-
-  /** Then the group was deleted, or has moved to other members. */
-  private boolean hasQuorumLeft(Claim claim) {
-    long self = context.identity.member().id();
-    int voters = claim.membership.voters().size();
-    int others = claim.membership.voters().contains(self) ? voters - 1 : voters;
-    long left = claim.left.stream().filter(claim.membership.voters()::contains).count();
-    return left > 0 && left >= Math.min(others, voters / 2 + 1);
   }
 
   private boolean isSameFounding(Claim claim, Route route) {
@@ -276,7 +264,7 @@ public final class LogProof {
   }
 
   private void report(RepairStatus.Phase phase, String what) {
-    String description = context.directory.state().finding() + "; " + what;
+    String description = context.directory.finding() + "; " + what;
     context.repairs.report(
         RepairStatus.of(RepairStatus.ALL_GROUPS, RepairStatus.Kind.STATE, phase, description));
   }

@@ -7,6 +7,7 @@ import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
@@ -136,5 +137,27 @@ class DurableRepairTest {
     hosts.start(FileTally::new).write(5);
     hosts.tick(2);
     return hosts;
+  }
+
+  @Test
+  void aStartWithAnotherLogsDatabaseLeavesNoFinding(@TempDir Path root) throws IOException {
+    DurableCluster hosts = repairing(root);
+    Peer one = hosts.peer(1);
+    for (long id = 1; id <= 3; id++) {
+      hosts.peer(id).crash();
+    }
+    Path identity = one.directory().resolve("identity");
+    String own = Files.readString(identity);
+    Files.writeString(identity, own.strip() + "f");
+    one.start();
+    hosts.tick(100);
+    assertThat(one.host.repairs()).first().asString().contains("wrong machine directory");
+
+    one.crash();
+    Files.writeString(identity, own);
+    one.start();
+    hosts.peer(2).start();
+    hosts.write(1);
+    hosts.awaitCaughtUp(one);
   }
 }

@@ -53,6 +53,10 @@ public record StateFile(
   private static final int UNREPAIRABLE = 2;
   private static final int PROVEN = 4;
   private static final int WAS_REFUSED = 8;
+
+  /** UNREPAIRABLE is set only so that commit c2f0d16d, which asks for no proof, keeps the log. */
+  private static final int ONLY_UNPROVEN = 16;
+
   private static final int HEADER_BYTES = 8;
   private static final int ALIGNMENT = 4_096;
   private static final int MAX_BYTES = 256 << 20;
@@ -193,7 +197,8 @@ public record StateFile(
         (state.isReplacement() ? REPLACEMENT : 0)
             | (state.isRepairable() ? 0 : UNREPAIRABLE)
             | (refusal == null || state.needsProof() ? 0 : PROVEN)
-            | (state.wasRefused() ? WAS_REFUSED : 0));
+            | (state.wasRefused() ? WAS_REFUSED : 0)
+            | (state.needsProof() && state.isRepairable() ? UNREPAIRABLE | ONLY_UNPROVEN : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {
       out.writeLong(group);
@@ -258,7 +263,7 @@ public record StateFile(
     state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
     state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;
-    state = (flags & UNREPAIRABLE) != 0 ? state.unrepairable() : state;
+    state = (flags & (UNREPAIRABLE | ONLY_UNPROVEN)) == UNREPAIRABLE ? state.unrepairable() : state;
     state = refusal.isEmpty() ? state : state.refused(HandshakeRefusal.valueOf(refusal), finding);
     return new StateFile(clusterId, member, stage, state, tombstones);
   }

@@ -221,6 +221,25 @@ final class RecoveryCommands {
   }
 
   @Command(
+      name = "reinstate",
+      mixinStandardHelpOptions = true,
+      description = {
+        "Lets a member start again that stopped as part of a second founding.",
+        "Use it only if this directory holds the real data. Nothing is lost."
+      })
+  static final class Reinstate extends OnDirectory {
+    @Override
+    RecoveryReport run(OfflineRecovery recovery) throws IOException {
+      return recovery.reinstate();
+    }
+
+    @Override
+    String outcome(RecoveryReport report) {
+      return "Stop the members of the other founding and empty their directories; then start this one.";
+    }
+  }
+
+  @Command(
       name = "export",
       mixinStandardHelpOptions = true,
       description = {

@@ -43,6 +43,7 @@ import picocli.CommandLine.Spec;
       RecoveryCommands.Compare.class,
       RecoveryCommands.Force.class,
       RecoveryCommands.SetAddresses.class,
+      RecoveryCommands.Reinstate.class,
       RecoveryCommands.Export.class
     })
 public final class WalTool implements Runnable {

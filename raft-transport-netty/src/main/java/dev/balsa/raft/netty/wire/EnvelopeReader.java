@@ -183,9 +183,10 @@ public final class EnvelopeReader {
           case 2 -> LogCheck.Kind.HELD;
           case 3 -> LogCheck.Kind.MISSING;
           case 4 -> LogCheck.Kind.LEFT;
+          case 5 -> LogCheck.Kind.DIFFERENT;
           default ->
               throw new MalformedMessageException(
-                  "a log check of kind " + in.getKind() + "; known are 1 to 4");
+                  "a log check of kind " + in.getKind() + "; known are 1 to 5");
         };
     EntryId entry = new EntryId(in.getEntryTerm(), in.getEntryIndex());
     return new LogCheck(route, term, kind, entry, in.getChecksum(), in.getCommit());

@@ -155,6 +155,7 @@ public final class EnvelopeWriter {
           case HELD -> 2;
           case MISSING -> 3;
           case LEFT -> 4;
+          case DIFFERENT -> 5;
         };
     return Wire.LogCheck.newBuilder()
         .setKind(kind)
