@@ -321,12 +321,12 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   static List<String> requestToDeposedLeader() {
     return lines(
         elected(),
-        "3 receives from 1 t1 append after 0/0",
-        "3 persists",
         elect(2, 3, 2),
-        replicate(2, 3, "t2 append after 1/1"),
-        "1 ticks",
-        "4 receives from 1 t1 heartbeat commit 0/0",
+        "3 receives from 2 t2 append after 1/1",
+        "2 receives from 3 t2 rejection",
+        replicate(2, 3, "t2 append after 0/0"),
+        // Within the tick in which 2 last answered: later, 1 would wait for a quorum to answer.
+        "4 receives from 1 t1 append after 0/0",
         "1 receives from 4 t1 REQUEST",
         "1 persists");
   }
