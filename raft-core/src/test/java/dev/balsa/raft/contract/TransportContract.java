@@ -472,9 +472,21 @@ public abstract class TransportContract {
     return snapshot;
   }
 
+  /** Waits while bytes arrive: without the optimizing compiler, TLS can be as slow as 1 MB/s. */
+  private static Object awaitOutcome(MemorySnapshot.Receiver receiver) throws InterruptedException {
+    while (true) {
+      int before = receiver.arrived.size();
+      Object outcome = receiver.outcomes.poll(RecordingListener.PATIENCE_SECONDS, TimeUnit.SECONDS);
+      if (outcome != null) {
+        return outcome;
+      }
+      assertThat(receiver.arrived.size()).as("bytes of an unfinished fetch").isGreaterThan(before);
+    }
+  }
+
   private static void assertFetched(MemorySnapshot snapshot, MemorySnapshot.Receiver receiver)
       throws InterruptedException {
-    assertThat(await(receiver.outcomes)).isEqualTo("complete");
+    assertThat(awaitOutcome(receiver)).isEqualTo("complete");
     assertThat(receiver.arrived.toByteArray()).isEqualTo(snapshot.bytes);
     assertThat(receiver.calls)
         .startsWith("begin " + snapshot.bytes.length + " 123456789abcdef0")
