@@ -91,6 +91,8 @@ class DamageTest {
     write(wal, append(entry(1, 9, 500), entry(1, 10, 100)));
     acknowledged = ModelLog.of(wal, GROUPS);
     wal.close();
+    // After a crash the end file does not cover the last writes: the log alone has to show damage.
+    disk.remove(DIRECTORY.resolve(DurableEnd.NAME));
   }
 
   /** Every byte is as it was written, and nobody can say what it means. */
@@ -227,8 +229,6 @@ class DamageTest {
       Arrays.fill(torn, end, (int) last[1], (byte) 0);
       SimulatedFileSystem copy = disk.copy();
       copy.replace(segment(1), torn);
-      // A write that a crash cut short was never recorded as durable.
-      copy.remove(DIRECTORY.resolve(DurableEnd.NAME));
       try (Wal wal = Wal.open(config(copy))) {
         ModelLog found = ModelLog.of(wal, GROUPS);
         // All records are there from some byte on, and only the identifier is missing.
