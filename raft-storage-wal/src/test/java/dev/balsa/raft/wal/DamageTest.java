@@ -128,10 +128,13 @@ class DamageTest {
 
   /** Opens a damaged copy: true if it opened with all that was acknowledged, false if refused. */
   private boolean opensWhole(SimulatedFileSystem copy) throws IOException {
+    boolean hasOpened = false;
     try (Wal wal = Wal.open(config(copy))) {
+      hasOpened = true;
       assertThat(ModelLog.of(wal, GROUPS)).isEqualTo(acknowledged);
       return true;
     } catch (WalException e) {
+      assertThat(hasOpened).as("found only by a read: %s", e.getMessage()).isFalse();
       assertThat(e.getMessage()).contains(DIRECTORY.toString());
       // A program of another version may be there for good reason.
       boolean isOfAnotherVersion = e.getMessage().contains("is of version");
