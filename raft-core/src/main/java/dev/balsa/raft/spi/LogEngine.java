@@ -277,6 +277,11 @@ public interface LogEngine extends AutoCloseable {
    */
   default void recordDurableEnd() {}
 
+  /** Whether {@link #recordDurableEnd} does anything. If not, the host sets no timer for it. */
+  default boolean canRecordDurableEnd() {
+    return false;
+  }
+
   /**
    * Removes and returns what was found or repaired since the last call, or while opening, oldest
    * first. The engine has logged each, and keeps a bounded number. Cheap; for any thread.

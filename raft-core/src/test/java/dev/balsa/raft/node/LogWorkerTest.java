@@ -92,6 +92,11 @@ class LogWorkerTest {
     }
 
     @Override
+    public boolean canRecordDurableEnd() {
+      return true;
+    }
+
+    @Override
     public void recordDurableEnd() {
       recordedEnds++;
     }

@@ -534,6 +534,11 @@ public final class Wal implements LogEngine {
   }
 
   @Override
+  public boolean canRecordDurableEnd() {
+    return true;
+  }
+
+  @Override
   public List<StorageFinding> drainFindings() {
     return segments.findings().drain();
   }

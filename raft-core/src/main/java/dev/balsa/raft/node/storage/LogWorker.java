@@ -371,7 +371,9 @@ public final class LogWorker extends WorkerAgent {
   private void onWritten() {
     // Space may have been freed for what is held back.
     lookAgainNanos = context.clock.nanoTime();
-    durableEnd.onWritten(lookAgainNanos);
+    if (context.storage.canRecordDurableEnd()) {
+      durableEnd.onWritten(lookAgainNanos);
+    }
     if (writes.isEmpty()) {
       return;
     }

@@ -306,6 +306,7 @@ class LostEndTest {
     log.wal.close();
     List<Runnable> tasks = new ArrayList<>();
     log.wal = Wal.open(log.config.withSpareExecutor(tasks::add));
+    assertThat(log.wal.canRecordDurableEnd()).isTrue();
     byte[] atStart = disk.bytes(END);
     append(1);
     log.wal.recordDurableEnd();

@@ -268,6 +268,11 @@ public final class ObservedLogEngine implements LogEngine {
   }
 
   @Override
+  public boolean canRecordDurableEnd() {
+    return delegate.canRecordDurableEnd();
+  }
+
+  @Override
   public List<StorageFinding> drainFindings() {
     return delegate.drainFindings();
   }
