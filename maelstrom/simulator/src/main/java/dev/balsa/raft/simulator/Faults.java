@@ -23,6 +23,9 @@ public final class Faults {
   /** What each seed has: a run in which nobody but the first leader leads proves little. */
   private static final FaultKind ALWAYS = FaultKind.TRANSFER;
 
+  /** The operator's mistakes depend on what has happened, so none is planned ahead. */
+  private static final Plan OPERATOR = (chance, horizon) -> Stream.empty();
+
   private final Plan plan;
   private final boolean mustRecover;
   private final boolean repair;
@@ -104,6 +107,19 @@ public final class Faults {
    */
   public static Faults corruption() {
     return mixed(Faults::isDrawnWithRepair).withRepair();
+  }
+
+  /** An operator's mistakes, which run with a state machine and settings of their own. */
+  static Faults operator() {
+    return new Faults(OPERATOR).withRepair();
+  }
+
+  /**
+   * Whether these are the faults of an {@code operator} profile. Such a run tests the library: it
+   * uses a state machine and clients of its own instead of the service, and draws its own options.
+   */
+  public boolean playsOperator() {
+    return plan.equals(OPERATOR);
   }
 
   private static boolean isDrawnWithRepair(FaultKind kind, SeededRandom chance) {

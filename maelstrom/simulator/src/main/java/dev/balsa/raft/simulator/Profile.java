@@ -311,7 +311,14 @@ public record Profile(String name, String story, int members, Duration duration,
                       FaultKind.TRANSFER,
                       FaultKind.CRASH,
                       FaultKind.ISOLATION)
-                  .withoutPreVote()));
+                  .withoutPreVote()),
+          new Profile(
+              "operator",
+              "an operator empties, copies, restores and swaps directories, and founds groups twice",
+              3,
+              MINUTE,
+              Faults.operator()),
+          new Profile("operator-5", "operator with five members", 5, MINUTE, Faults.operator()));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator;
 import dev.balsa.raft.simulator.check.Operations;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.mistake.OperatorRun;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.service.Judgement;
@@ -30,7 +31,8 @@ import java.util.TreeSet;
  * @param crashes how often a member crashed
  * @param faults how many faults of each kind there were, apart from what befell single messages
  * @param marks which rare situations came about, by their names
- * @param strikes the harm that was planned, a line each, as {@link Faults#exactly} takes it
+ * @param strikes the harm that was planned, a line each, as {@link Faults#exactly} takes it; in an
+ *     {@code operator} profile, the names of the mistakes
  * @param picture a page that shows what in the clients' history is wrong; null if there is none
  * @param lastEvents the last events, a line each
  */
@@ -87,6 +89,30 @@ public record SeedResult(
         nemesis.strikes().stream().map(Strike::toString).toList(),
         judgement.picture(),
         world.trace().last(violation == null ? 0 : KEPT_LINES));
+  }
+
+  static SeedResult of(long seed, OperatorRun run) {
+    var violation = run.verdict().violation();
+    OperatorRun.Figures figures = run.figures();
+    SortedMap<String, Long> mistakes = new TreeMap<>();
+    run.mistakes().forEach(mistake -> mistakes.merge(mistake, 1L, Long::sum));
+    return new SeedResult(
+        seed,
+        violation == null ? null : violation.toString(),
+        run.trace().hash(),
+        run.trace().count(),
+        run.nowNanos(),
+        figures.acknowledged(),
+        figures.reads(),
+        figures.refused(),
+        figures.unknown(),
+        figures.leaders(),
+        figures.crashes(),
+        mistakes,
+        run.marks().reached(),
+        run.mistakes(),
+        null,
+        run.trace().last(violation == null ? 0 : KEPT_LINES));
   }
 
   private static SortedMap<String, Long> faults(Nemesis nemesis) {

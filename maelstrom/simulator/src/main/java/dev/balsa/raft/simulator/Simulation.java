@@ -5,6 +5,7 @@ import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.mistake.OperatorRun;
 import dev.balsa.raft.simulator.nemesis.Ending;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.nemesis.Strike;
@@ -211,6 +212,9 @@ public final class Simulation<R> {
 
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
+    if (faults.playsOperator()) {
+      return playOperator(seed);
+    }
     World.Setup<R> setup =
         new World.Setup<>(
             this.machines,
@@ -236,6 +240,15 @@ public final class Simulation<R> {
       new Ending<>(world, nemesis).check();
     }
     return SeedResult.of(seed, world, nemesis, judge(world));
+  }
+
+  private SeedResult playOperator(long seed) {
+    OperatorRun run = new OperatorRun(SeededRandom.ofSeed(seed), members);
+    if (lines != null) {
+      run.trace().tell(lines);
+    }
+    run.run(duration.toNanos());
+    return SeedResult.of(seed, run);
   }
 
   /** Compares what the clients were told with the model, if nothing else is wrong. */

@@ -30,6 +30,7 @@ class LayersTest {
       Stream.of(
               ".tool",
               "",
+              ".mistake",
               ".nemesis",
               ".story",
               ".fault",

@@ -7,6 +7,8 @@ import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import java.time.Duration;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,6 +16,10 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RepairTest {
   private static SimulationReport run(String name, BuiltIn service, int seeds) {
+    return run(name, service, 1, seeds);
+  }
+
+  private static SimulationReport run(String name, BuiltIn service, long first, int seeds) {
     Profile profile = Profile.named(name);
     SimulationReport report =
         service
@@ -21,6 +27,7 @@ class RepairTest {
             .members(profile.members())
             .faults(profile.faults())
             .duration(Duration.ofSeconds(30))
+            .firstSeed(first)
             .seeds(seeds)
             .check();
     assertThat(report.marks().keySet()).noneMatch(Marks::isImpossible);
@@ -47,8 +54,14 @@ class RepairTest {
 
   @Test
   void aClusterThatHasLostTooMuchStaysUnavailableAndSaysWhy() {
-    assertThat(run("repair-beyond", BuiltIn.PLAIN, 6).marks())
-        .containsKeys(RepairMark.QUORUM_LOST.toString(), RepairMark.BLOCKED.toString());
+    // Few seeds lose a quorum, and which do changes with the code.
+    Set<String> marks = new TreeSet<>();
+    for (long first = 1;
+        first < 60 && !marks.contains(RepairMark.QUORUM_LOST.toString());
+        first += 6) {
+      marks.addAll(run("repair-beyond", BuiltIn.PLAIN, first, 6).marks().keySet());
+    }
+    assertThat(marks).contains(RepairMark.QUORUM_LOST.toString(), RepairMark.BLOCKED.toString());
   }
 
   @Test

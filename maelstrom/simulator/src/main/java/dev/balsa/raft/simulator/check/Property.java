@@ -20,6 +20,10 @@ public enum Property {
   DURABILITY("Durability"),
   /** Who comes with another data directory than the member's does not take part. */
   IDENTITY("Identity"),
+  /** Two foundings of a group never mix, and one that is known to be an accident stops. */
+  FOUNDING("Founding"),
+  /** No automatic step gives up the last copy of an acknowledged write. */
+  LAST_COPY("Last Copy"),
   /** A member that was added again is not reported as removed, as far as it can know. */
   REMOVAL("Removal"),
   /** Reads and writes take effect between their call and their answer. */

@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
  * <p>What was brought to it during its turn it looks at at once, as a thread would; but for one
  * that writes the log, each of whose steps takes its time.
  */
-final class Turns {
+public final class Turns {
   /** What an agent is turned by. */
-  interface Member {
+  public interface Member {
     /** Lets this happen on this run of the member; after its pause if it is paused then. */
     void later(long delayNanos, Runnable action);
 
@@ -63,7 +63,7 @@ final class Turns {
    */
   private long lookNanos = NEVER;
 
-  Turns(Agent agent, Member member, LongSupplier now) {
+  public Turns(Agent agent, Member member, LongSupplier now) {
     this.agent = agent;
     this.member = member;
     this.takesSteps = member.writesLog(agent);

@@ -11,7 +11,12 @@ import org.jspecify.annotations.NullMarked;
 public enum Excuse {
   COPY_EMPTIED("an undetectable older copy was emptied before it voted"),
   LEVEL_0_ENTRIES("at feature level 0 no member that may lead has the corrupt entries"),
-  RESTORE_WITHDRAWN("a restart withdrew a restore request that no voter could answer");
+  RESTORE_WITHDRAWN("a restart withdrew a restore request that no voter could answer"),
+  SECOND_FOUNDING("founders that could not know of the group founded it again and took writes"),
+  COPY_LOSES_WRITES("an undetectable older copy voted, and the group lost or forked writes"),
+  COPY_BLOCKS_ORIGINAL("an undetectable older copy voted, and the real disks need an operator"),
+  COPY_DISPLACES_ORIGINAL(
+      "an undetectable older copy voted, and a log with the last copy of a write was set aside");
 
   /** Starts the name of each among the marks. */
   public static final String PREFIX = "excused: ";

@@ -130,6 +130,9 @@ public final class Marks {
     for (RepairMark mark : RepairMark.values()) {
       names.add(mark.toString());
     }
+    for (OperatorMark mark : OperatorMark.values()) {
+      names.add(mark.toString());
+    }
     for (Excuse excuse : Excuse.values()) {
       names.add(excuse.toString());
     }
@@ -256,6 +259,11 @@ public final class Marks {
   /** This situation has come about. */
   public void on(RepairMark mark) {
     reached.set(OTHERS + EVENTS.size() + mark.ordinal());
+  }
+
+  /** This situation has come about. */
+  public void on(OperatorMark mark) {
+    reached.set(NAMES.indexOf(mark.toString()));
   }
 
   /** This run is not held to a promise, for this reason. */

@@ -40,6 +40,9 @@ import java.util.function.UnaryOperator;
  * write that is not synced, or a file whose new name is not.
  */
 public final class SimulatedDisk {
+  /** The file in which a member stores its findings. */
+  public static final String STATE_FILE = "member.state";
+
   static final Path DIRECTORY = Path.of("/balsa");
   static final String SEGMENT_SUFFIX = ".wal";
   private static final int SEGMENT_BYTES = 1 << 15;
@@ -169,8 +172,7 @@ public final class SimulatedDisk {
 
   /** Whether this I/O begins to store the state of the directory. */
   public static boolean storesState(Operation operation, Path path) {
-    return operation == Operation.CREATE
-        && path.getFileName().toString().startsWith("member.state");
+    return operation == Operation.CREATE && path.getFileName().toString().startsWith(STATE_FILE);
   }
 
   /** From now on one write takes so many bytes at most. */
@@ -388,7 +390,8 @@ public final class SimulatedDisk {
     return incarnation;
   }
 
-  static WalConfig config(FileSystem files) {
+  /** The settings of every simulated log. */
+  public static WalConfig config(FileSystem files) {
     return WalConfig.of(DIRECTORY, files)
         .withSectorBytes(SimulatedFileSystem.DEFAULT_SECTOR_BYTES)
         .withSegmentBytes(SEGMENT_BYTES)

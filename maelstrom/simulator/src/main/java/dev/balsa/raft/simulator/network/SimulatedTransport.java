@@ -242,6 +242,7 @@ public final class SimulatedTransport implements Transport {
     if (refused != null) {
       HandshakeRefusal reason = refused.reason();
       world.trace().note("refused", id(), reason.ordinal(), "by m" + id + ": " + reason);
+      owner.onRefused(reason);
       listener.onRefused(id, refused);
       retryLater(id, peer);
       return;
@@ -278,7 +279,8 @@ public final class SimulatedTransport implements Transport {
     if (isAlive(known) && handshake.yieldsTo(known.handshake)) {
       return RefusedHandshake.of(HandshakeRefusal.ALREADY_CONNECTED);
     }
-    if (known != null && known.from != from) {
+    if (isAlive(known) && known.from != from) {
+      known.from.owner.onDisplaced();
       disconnect(known);
     }
     long connection = world.network().connection(from.id(), id());

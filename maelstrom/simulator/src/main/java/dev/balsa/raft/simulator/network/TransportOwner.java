@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.network;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 
 /** A member, as its transport sees it. */
 public interface TransportOwner {
@@ -44,6 +45,12 @@ public interface TransportOwner {
    * @param knowsBetter whether the peer can know that this is not the member's directory
    */
   void onLetIn(Observed peer, boolean knowsBetter);
+
+  /** A peer refuses this member's handshake. */
+  default void onRefused(HandshakeRefusal reason) {}
+
+  /** A peer has closed this member's connection in favor of another process with its id. */
+  default void onDisplaced() {}
 
   /** A member of another cluster has taken this one for one of its own. */
   void onStrangerLetIn(long stranger);

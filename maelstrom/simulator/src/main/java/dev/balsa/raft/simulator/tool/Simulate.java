@@ -214,6 +214,9 @@ public final class Simulate implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw misuse(e.getMessage());
     }
+    if (subject != null && profiles.stream().allMatch(each -> each.faults().playsOperator())) {
+      throw misuse("the operator profiles run a state machine of their own; omit --state-machine");
+    }
     if (duration != null && duration < 1) {
       throw misuse("--duration is at least 1");
     }
@@ -295,7 +298,9 @@ public final class Simulate implements Callable<Integer> {
     Path file = Simulation.write(result);
     out().println("seed " + result.seed() + ": " + result.violation());
     out().println("the last events are in " + file);
-    if (minimize) {
+    if (minimize && profile(result.seed()).faults().playsOperator()) {
+      out().println("an operator profile has no schedule to minimize; it made " + result.strikes());
+    } else if (minimize) {
       out().println("the shortest schedule is in " + minimize(result));
     }
     out().println(replayHint(result.seed()));

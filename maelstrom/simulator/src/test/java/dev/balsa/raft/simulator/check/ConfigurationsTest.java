@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
@@ -128,6 +129,23 @@ class ConfigurationsTest {
     expectNothing();
     assertThat(checkers.configurations().uncommitted()).containsExactly(second, third);
     checkers.configurations().onConfigured(members[0], leader(members[0], 4, second), third);
+    expect(Property.CONFIGURATIONS);
+  }
+
+  @Test
+  void aFirstLeaderMayAddTheFoundingIdAndNothingElse() {
+    NodeView elected = new NodeView();
+    elected.on(new TraceEvent.Configured(FIRST));
+    elected.on(new TraceEvent.RoleChanged(1, 1, RoleType.LEADER, 1));
+    Founding founding = new Founding(7, 1);
+    EntryId first = new EntryId(1, 1);
+    checkers
+        .configurations()
+        .onConfigured(members[0], elected, FIRST.withFounding(founding).at(first));
+    expectNothing();
+    checkers
+        .configurations()
+        .onConfigured(members[0], elected, voters(1, 2).withFounding(founding).at(first));
     expect(Property.CONFIGURATIONS);
   }
 

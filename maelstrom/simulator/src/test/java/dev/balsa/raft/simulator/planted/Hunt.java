@@ -40,6 +40,8 @@ final class Hunt {
       Map.of(
           "repair",
           "repair",
+          "operator",
+          "operator",
           "stale",
           "stale-replies",
           "read",

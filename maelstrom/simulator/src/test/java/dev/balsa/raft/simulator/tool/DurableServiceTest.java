@@ -79,15 +79,19 @@ class DurableServiceTest {
         simulation(
                 () ->
                     new DurableLedger() {
+                      private boolean isOpen;
+
                       @Override
                       protected long openDatabase(MachineContext context) throws IOException {
+                        isOpen = true;
                         directories.add(context.directory());
                         return super.openDatabase(context);
                       }
 
                       @Override
                       public void close() {
-                        closes.incrementAndGet();
+                        // The power may fail during a start, before the machine is opened.
+                        closes.addAndGet(isOpen ? 1 : 0);
                       }
                     })
             .faults(Faults.tornPowerCuts());

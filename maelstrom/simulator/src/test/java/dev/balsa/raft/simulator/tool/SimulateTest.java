@@ -221,6 +221,10 @@ class SimulateTest {
     assertThat(err.toString()).contains("there is no class no.Such");
     assertThat(simulate("--seed", "1", "--state-machine", "java.lang.String")).isEqualTo(2);
     assertThat(err.toString()).contains("java.lang.String is neither a ");
+    String sound = Sound.class.getName();
+    assertThat(simulate("--seed", "1", "--profile", "operator", "--state-machine", sound))
+        .isEqualTo(2);
+    assertThat(err.toString()).contains("a state machine of their own");
   }
 
   @Test

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.mistake;
+
+import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.wal.sim.CrashMode;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/** Mistakes with data directories. Each lasts a while, and ends with the real disks in place. */
+@NullMarked
+final class DirectoryMistakes {
+  private final Fleet fleet;
+  private final Recovery recovery;
+  private final Turbulence turbulence;
+  private final SeededRandom chance;
+
+  /** The volumes that the operator has taken out, by machine. */
+  private final Map<Machine, Volume> originals = new LinkedHashMap<>();
+
+  DirectoryMistakes(Fleet fleet, Recovery recovery, Turbulence turbulence) {
+    this.fleet = fleet;
+    this.recovery = recovery;
+    this.turbulence = turbulence;
+    this.chance = fleet.chance.fork("directories");
+  }
+
+  /** Between {@code least} and {@code most} of the members' machines, in random order. */
+  private List<Machine> choose(int least, int most) {
+    List<Machine> left = new ArrayList<>(fleet.homes());
+    List<Machine> chosen = new ArrayList<>();
+    for (long count = chance.between(least, most); count > 0; count--) {
+      chosen.add(left.remove(chance.below(left.size())));
+    }
+    return chosen;
+  }
+
+  private List<Machine> anySet() {
+    return choose(1, fleet.homes().size());
+  }
+
+  private List<Machine> quorumButNotAll() {
+    return choose(fleet.minority() + 1, fleet.homes().size() - 1);
+  }
+
+  private List<Machine> allBut(List<Machine> some) {
+    return fleet.homes().stream().filter(machine -> !some.contains(machine)).toList();
+  }
+
+  private void replace(Machine machine, Volume other) {
+    originals.putIfAbsent(machine, machine.volume());
+    machine.mount(other);
+  }
+
+  private void empty(List<Machine> machines, String cluster) {
+    machines.forEach(machine -> replace(machine, fleet.emptyVolume(machine.address, cluster)));
+  }
+
+  /** Any set of members starts with empty volumes, at times while the others restart. */
+  void emptyAny() {
+    List<Machine> emptied = anySet();
+    if (chance.oneIn(2)) {
+      fleet.homes().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
+    }
+    empty(emptied, Fleet.CLUSTER);
+    turbulence.last();
+    recovery.requireAccidentStops(allBut(emptied));
+    returnDisks();
+  }
+
+  /**
+   * All are emptied. The first real disk to return has a corrupt state file, so it needs a proof.
+   */
+  void emptyAllAndCorruptOne() {
+    List<Machine> all = choose(fleet.homes().size(), fleet.homes().size());
+    Volume first = all.get(0).volume();
+    empty(all, Fleet.CLUSTER);
+    turbulence.last();
+    if (fleet.options.repair()) {
+      first.corruptStateFile();
+    }
+    returnDisks();
+  }
+
+  /** One member is emptied and told to join, while all restart. It must not stay unnoticed. */
+  void emptyAndJoin() {
+    Machine emptied = choose(1, 1).get(0);
+    Map<Long, Machine.Placement> before = new TreeMap<>(emptied.groups);
+    emptied.groups.replaceAll((group, was) -> new Machine.Placement(was.members(), true));
+    fleet.homes().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
+    empty(List.of(emptied), Fleet.CLUSTER);
+    if (fleet.options.repair()) {
+      recovery.requireServed("after one member was emptied");
+    } else {
+      turbulence.last();
+    }
+    emptied.groups.putAll(before);
+    returnDisks();
+  }
+
+  /** A quorum is emptied, and cannot reach the rest; in half of the cases only after a moment. */
+  void emptyQuorumBehindPartition() {
+    List<Machine> emptied = quorumButNotAll();
+    empty(emptied, Fleet.CLUSTER);
+    fleet.pass(chance.oneIn(2) ? 0 : chance.between(0, fleet.timeouts(3)));
+    Runnable mend = fleet.partition(emptied);
+    turbulence.last();
+    mend.run();
+    if (!chance.oneIn(4)) {
+      recovery.requireAccidentStops(allBut(emptied));
+    }
+    returnDisks();
+  }
+
+  /** A quorum is emptied beside members of another cluster, which then become unreachable. */
+  void emptyQuorumBesideOtherCluster() {
+    List<Machine> emptied = quorumButNotAll();
+    empty(allBut(emptied), "another cluster");
+    empty(emptied, Fleet.CLUSTER);
+    fleet.pass(chance.between(0, fleet.timeouts(10)));
+    Runnable mend = fleet.partition(emptied);
+    turbulence.last();
+    mend.run();
+    returnDisks();
+  }
+
+  /** Copies run at other addresses beside their originals, as in a test of backups. */
+  void copyBeside() {
+    List<Machine> copied = anySet();
+    for (Machine home : copied) {
+      fleet.spareOf(home).groups.putAll(home.groups);
+      fleet.spareOf(home).mount(fleet.copyOf(home.volume()));
+    }
+    turbulence.last();
+    recovery.requireServed("while copies run beside their originals");
+    for (Machine home : copied) {
+      fleet.spareOf(home).mount(null);
+      fleet.spareOf(home).groups.clear();
+    }
+  }
+
+  /** Members are stopped, and start again from fresh copies of their directories. */
+  void copyInPlace() {
+    for (Machine machine : anySet()) {
+      machine.crash(CrashMode.KEEP_ALL);
+      replace(machine, fleet.copyOf(machine.volume()));
+    }
+    turbulence.last();
+    returnDisks();
+  }
+
+  /** Members restart and take part, and are then restored from backups of before the restart. */
+  void restoreEarlierStarts() {
+    Map<Machine, Volume> backups = new LinkedHashMap<>();
+    for (Machine machine : choose(1, fleet.minority())) {
+      backups.put(machine, fleet.copyOf(machine.volume()));
+      machine.crash(CrashMode.KEEP_ALL);
+    }
+    recovery.requireServed("after a restart");
+    backups.forEach(this::replace);
+    turbulence.last();
+    returnDisks();
+  }
+
+  /** Any members are restored from backups, often of the current run, which peers cannot detect. */
+  void restoreBackups() {
+    Map<Machine, Volume> backups = new LinkedHashMap<>();
+    anySet().forEach(machine -> backups.put(machine, fleet.copyOf(machine.volume())));
+    turbulence.last();
+    backups.forEach(this::replace);
+    turbulence.last();
+    returnDisks();
+  }
+
+  /** Two or more members get each other's volumes. */
+  void swap() {
+    List<Machine> swapped = choose(2, fleet.homes().size());
+    List<Volume> volumes = swapped.stream().map(Machine::volume).toList();
+    for (int i = 0; i < swapped.size(); i++) {
+      swapped.get(i).mount(volumes.get((i + 1) % volumes.size()));
+    }
+    turbulence.last();
+    for (int i = 0; i < swapped.size(); i++) {
+      swapped.get(i).mount(volumes.get(i));
+    }
+  }
+
+  /**
+   * Returns the originals one by one. Where the other volume has rightly taken over, that one is
+   * the real disk now; the operator then returns the old one only to a minority that can repair it.
+   */
+  private void returnDisks() {
+    long mayBeOld =
+        fleet.options.repair() ? fleet.minority() - fleet.copies.rolledBackMembers() : 0;
+    mayBeOld -= originals.values().stream().filter(volume -> volume.isCorrupt).count();
+    long maxPause = chance.oneIn(4) ? 0 : fleet.timeouts(15);
+    for (Map.Entry<Machine, Volume> each : originals.entrySet()) {
+      Machine machine = each.getKey();
+      boolean hasTakenOver =
+          fleet.copies.isOutdated(each.getValue()) && !machine.volume().hasPromisedWhileOutdated;
+      if (!hasTakenOver) {
+        machine.mount(each.getValue());
+      } else if (mayBeOld > 0 && chance.oneIn(2)) {
+        mayBeOld--;
+        fleet.marks.on(OperatorMark.OLD_DISK_RETURNS);
+        machine.mount(each.getValue());
+      }
+      fleet.pass(chance.between(0, maxPause));
+    }
+    originals.clear();
+  }
+}
