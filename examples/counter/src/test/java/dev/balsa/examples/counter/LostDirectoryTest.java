@@ -2,7 +2,6 @@
 package dev.balsa.examples.counter;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -20,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -112,6 +110,18 @@ class LostDirectoryTest {
     Files.move(root.resolve(directory), Files.createTempDirectory(root, "away").resolve(directory));
   }
 
+  /** Starts member 3, which stops once its peers have shown that they do not need its files. */
+  private PeerRefusalException startUntilProven() throws IOException {
+    Throwable end = start(3).terminated().handle((none, failure) -> failure).join();
+    while (end.getCause() != null) {
+      end = end.getCause();
+    }
+    assertThat(end)
+        .isInstanceOfSatisfying(
+            PeerRefusalException.class, e -> assertThat(e.isRepairedByRestart()).isTrue());
+    return (PeerRefusalException) end;
+  }
+
   @Test
   void itIsRepairedEveryTime() throws Exception {
     members =
@@ -161,11 +171,7 @@ class LostDirectoryTest {
     backUpAndRunOn();
     moveAway("state3");
     Files.move(root.resolve("stateCopy"), root.resolve("state3"));
-    assertThatThrownBy(() -> start(3).terminated().get())
-        .isInstanceOf(ExecutionException.class)
-        .rootCause()
-        .isInstanceOfSatisfying(
-            PeerRefusalException.class, e -> assertThat(e.isRepairedByRestart()).isTrue());
+    startUntilProven();
     start(3);
     awaitVoter();
 
@@ -173,18 +179,13 @@ class LostDirectoryTest {
     nodes.get(3L).close();
     moveAway("log3");
     Files.move(root.resolve("firstLog"), root.resolve("log3"));
-    assertThatThrownBy(() -> start(3))
-        .isInstanceOfSatisfying(
-            PeerRefusalException.class, e -> assertThat(e.isRepairedByRestart()).isTrue());
+    assertThat(startUntilProven()).hasMessageContaining("belongs to another log");
     start(3);
     awaitVoter();
 
     // An older copy of the log alone.
     backUpAndRunOn();
-    assertThatThrownBy(() -> start(3))
-        .hasMessageContaining("is ahead of the log")
-        .isInstanceOfSatisfying(
-            PeerRefusalException.class, e -> assertThat(e.isRepairedByRestart()).isTrue());
+    assertThat(startUntilProven()).hasMessageContaining("is ahead of the log");
     start(3);
     awaitVoter();
   }
