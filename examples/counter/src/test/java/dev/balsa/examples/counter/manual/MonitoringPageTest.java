@@ -62,7 +62,7 @@ class MonitoringPageTest {
                 method ->
                     List.of(int.class, long.class, boolean.class).contains(method.getReturnType()))
             .map(Method::getName)
-            .filter(name -> !name.equals("canDelete")) // a capability
+            .filter(name -> !name.startsWith("can")) // a capability
             .filter(name -> !name.equals("maxEntryBytes"))); // an option
   }
 
