@@ -229,8 +229,11 @@ public final class Salvage {
     boolean hasBlock = kind == Kind.BATCH || kind == Kind.LOST_BATCH;
     while (offset < partEnd) {
       long position = header.firstPosition() + offset;
-      RecordCopies.Copy copy =
-          isTail ? end.copyAt(header, salvaged.statedBootEpoch(), position) : finder.find(position);
+      RecordCopies.Copy copy = isTail ? null : finder.find(position);
+      // A partly unreadable batch may not be the tail, but its block confirms the copy.
+      if (copy == null && (isTail || hasBlock)) {
+        copy = end.copyAt(header, salvaged.statedBootEpoch(), position);
+      }
       if (copy == null || !scanner.restore(offset, copy, hasBlock)) {
         break;
       }

@@ -40,7 +40,7 @@ final class SalvagedEnd {
         && !stored.state().bootMarks().tailMap(recorded.bootEpoch() + 1).isEmpty();
   }
 
-  /** The records of a batch that no intact block follows; null if they may not be used. */
+  /** The records of one of the last batches; null if they are absent or may not be used. */
   @Nullable Copy copyAt(SegmentHeader last, long bootEpoch, long position) {
     return exact != null && exact.describes(last, bootEpoch) ? exact.copies().get(position) : null;
   }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal.segment;
 
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.format.BlockHeader;
 import dev.balsa.raft.wal.format.Checksums;
 import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.SegmentHeader;
@@ -60,10 +61,19 @@ public record DurableEnd(
   /** The content for a log that writes nothing more in this run. */
   static ByteBuffer encodeClosed(
       SegmentHeader segment, long position, long bootEpoch, long digest, RecordCopies copies) {
+    int bytes = closedBytes(segment);
     ByteBuffer out =
-        encode(ByteBuffer.allocate(MAX_BYTES), segment, position, bootEpoch, digest, CLOSED);
-    copies.write(out, COPIES_OFFSET, MAX_BYTES);
+        encode(ByteBuffer.allocate(bytes), segment, position, bootEpoch, digest, CLOSED);
+    copies.write(out, COPIES_OFFSET, bytes);
     return out;
+  }
+
+  /**
+   * The length after a clean stop. It has no more copies than a trailer: a start that restores them
+   * overwrites this file, and then only the next segment's head repeats them.
+   */
+  static int closedBytes(SegmentHeader segment) {
+    return Math.min(MAX_BYTES, COPIES_OFFSET + segment.sectorBytes() - BlockHeader.BYTES);
   }
 
   private static ByteBuffer encode(

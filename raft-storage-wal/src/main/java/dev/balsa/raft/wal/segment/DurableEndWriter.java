@@ -49,7 +49,9 @@ public final class DurableEndWriter {
   /** The BOOT record of this start is durable, and nothing has been acknowledged since. */
   public void onBoot(long epoch) {
     bootEpoch = epoch;
-    if (write(running())) {
+    // At its full length, so that a clean stop on a full disk has space for the record copies.
+    ByteBuffer content = ByteBuffer.allocate(DurableEnd.closedBytes(writer.header()));
+    if (write(content.put(running()).clear())) {
       return;
     }
     // The file may still say that nothing follows the last clean stop. If this run's writes were

@@ -133,6 +133,90 @@ class LostEndTest {
     log.assertIntact(log.config);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLostEndMayBeginInsideABatch(boolean isTruncated) throws IOException {
+    log.append(1, 3, SECTOR, true);
+    log.wal.close();
+    int from = batchOf(7);
+    if (isTruncated) {
+      disk.replace(SEGMENT, Arrays.copyOf(disk.bytes(SEGMENT), from));
+    } else {
+      disk.makeUnreadable(SEGMENT, from, 16 * SECTOR);
+    }
+    try (Wal wal = Wal.open(log.config)) {
+      assertThat(log.assertHeldBy(wal)).isEqualTo(3);
+      log.repair(wal);
+    }
+    log.assertIntact(log.config);
+  }
+
+  @Test
+  void anEndThatOneStartRestoredIsRestoredByTheNext() throws IOException {
+    append(25);
+    log.wal.close();
+    byte[] intact = disk.bytes(SEGMENT);
+    int restored = 0;
+    for (long index = 1; index <= 30; index++) {
+      byte[] bytes = intact.clone();
+      Arrays.fill(bytes, batchOf(index), bytes.length, (byte) 0);
+      SimulatedFileSystem copy = disk.copy();
+      copy.replace(SEGMENT, bytes);
+      WalConfig config = log.config.withFileSystem(copy);
+      try {
+        Wal.open(config).close();
+      } catch (StateLostException e) {
+        continue;
+      }
+      restored++;
+      try (Wal wal = Wal.open(config)) {
+        assertThat(log.assertHeldBy(wal)).isEqualTo(31 - index);
+      }
+    }
+    assertThat(restored).isGreaterThanOrEqualTo(8);
+  }
+
+  @ParameterizedTest
+  @EnumSource(CrashMode.class)
+  void aRestoredEndSurvivesACrashAtAnyStepOfTheStart(CrashMode mode) throws IOException {
+    log.vote(1, 1);
+    log.wal.close();
+    zeroFrom(batchOf(2));
+    boolean isFinished = false;
+    for (int step = 0; !isFinished; step++) {
+      SimulatedFileSystem copy = disk.copy();
+      WalConfig config = log.config.withFileSystem(copy);
+      int[] left = {step};
+      copy.observe(
+          (operation, path, count) -> {
+            if (operation.isChange() && left[0]-- <= 0) {
+              throw new SimulatedCrash("in " + path);
+            }
+          });
+      try {
+        Wal.open(config).close();
+        isFinished = true;
+      } catch (SimulatedCrash e) {
+        copy.crash(mode, new Random(step));
+      }
+      copy.observe(null);
+      try (Wal wal = Wal.open(config)) {
+        assertThat(log.assertHeldBy(wal)).isEqualTo(4);
+      }
+    }
+  }
+
+  @Test
+  void aCleanStopOnAFullDiskKeepsTheLastRecords() throws IOException {
+    disk.limitCapacity(disk.usedBytes());
+    log.wal.close();
+    disk.limitCapacity(Long.MAX_VALUE);
+    zeroFrom(batchOf(4));
+    try (Wal wal = Wal.open(log.config)) {
+      assertThat(log.assertHeldBy(wal)).isEqualTo(2);
+    }
+  }
+
   @Test
   void afterAKillTheRecordedEndIsOnlyALowerBound() throws IOException {
     log.wal.recordDurableEnd();
