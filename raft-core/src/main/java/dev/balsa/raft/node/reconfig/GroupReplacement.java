@@ -113,6 +113,7 @@ public final class GroupReplacement {
 
   /** Gives the core a peer's message. */
   public void step(GroupHandle group, Message message) {
+    isDecided &= !showsGroupIsNotNew(message);
     maybeBegin(group);
     if (isStopping) {
       return;
@@ -121,6 +122,17 @@ public final class GroupReplacement {
       observe(group, message);
     }
     raw.stepNoCopy(message);
+  }
+
+  /**
+   * Whether this founder has wrongly taken the group for new. It may have entered a term before the
+   * directory became a replacement, which happened while the group was not running.
+   */
+  private boolean showsGroupIsNotNew(Message message) {
+    return !message.route().to().matches(self)
+        && message.route().isFounded()
+        && !raw.isAbstaining()
+        && raw.status().last().index() == 0;
   }
 
   /** Sends a message of the core. */
