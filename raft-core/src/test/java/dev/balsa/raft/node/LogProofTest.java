@@ -206,4 +206,12 @@ class LogProofTest {
     cluster.other(leader, copy).transport.connectTo(copy.id);
     assertKept(copy.id, "cannot answer; upgrade it");
   }
+
+  @Test
+  void aFollowerThatStillTakesTheAskerForItsLeaderProvesNothing() throws IOException {
+    TestMember leader = cluster.leader();
+    hosts.stop(cluster.follower().id);
+    startWithFinding(leader.id, hosts.stop(leader.id));
+    assertKept(leader.id, "no member with a leader has answered");
+  }
 }

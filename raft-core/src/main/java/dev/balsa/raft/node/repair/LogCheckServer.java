@@ -77,7 +77,9 @@ public final class LogCheckServer {
   /** Null if this member cannot say. */
   private @Nullable Kind check(Status status, LogCheck query) {
     // Only a current leader is known to hold what the asker acknowledged after its commit index.
-    if (status.leader() == 0 || status.hardState().term() < query.term()) {
+    if (status.leader() == 0
+        || status.leader() == query.from()
+        || status.hardState().term() < query.term()) {
       return null;
     }
     boolean leads = status.leader() == status.self().id();

@@ -82,11 +82,15 @@ public final class LogProof {
       ask();
     } else if (!isListing) {
       isListing = true;
-      long electionNanos = context.options.tick().toNanos() * context.options.electionTicks();
-      blockedAtNanos = context.clock.nanoTime() + PATIENCE * electionNanos;
+      bePatient();
       report(RepairStatus.Phase.REPAIRING, "it asks its peers whether they still need its log");
       log.changes().between(this::list);
     }
+  }
+
+  private void bePatient() {
+    long electionNanos = context.options.tick().toNanos() * context.options.electionTicks();
+    blockedAtNanos = context.clock.nanoTime() + PATIENCE * electionNanos;
   }
 
   /** Called by the log worker. */
@@ -174,6 +178,8 @@ public final class LogProof {
     }
     context.transport.flush();
     if (context.clock.nanoTime() - blockedAtNanos >= 0) {
+      // Peers object in changing order, and every change is logged.
+      bePatient();
       Claim first = unproven.firstEntry().getValue();
       report(
           RepairStatus.Phase.BLOCKED,
