@@ -81,6 +81,18 @@ class SnapshotRequestTest {
   }
 
   @Test
+  void aSnapshotIsNotRestoredIfAnotherEntryCommitsAtItsIndexDuringTheFetch() {
+    TestNode node = follower();
+    assertThat(node.restoreFromLeader()).isNull();
+    SnapshotMetadata offered = snapshot(node, 6);
+    node.receive(node.peer(2).offers(2, offered));
+    node.receive(node.peer(2).appends(2, id(1, 5), 6, 2));
+    node.raw().onSnapshotReceived(offered);
+    assertThat(node.raw().ready().restore()).isNull();
+    assertThat(node.raw().isRestoring()).isTrue();
+  }
+
+  @Test
   void nobodyToAskIsARefusal() {
     TestNode node = TestNode.member(1, 3).start();
     assertThat(node.restoreFromLeader().reason()).isEqualTo(Reason.NO_LEADER);

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -25,10 +26,12 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
+import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -163,6 +166,12 @@ class WireFormatTest {
     for (Replacement.Kind kind : Replacement.Kind.values()) {
       all.put("Replacement, " + kind, new Replacement(ROUTE, 6, kind, 0x3333));
     }
+    all.put("StartNotice", new StartNotice(ROUTE, 9, 0x4444));
+    for (LogCheck.Kind kind : LogCheck.Kind.values()) {
+      all.put("LogCheck, " + kind, new LogCheck(ROUTE, 6, kind, seven, 0x55, 701));
+    }
+    Route founded = new Route(ROUTE.from(), ROUTE.to(), new Founding(0x6666, 1), true);
+    all.put("TimeoutNow, with a founding", new TimeoutNow(founded, 6));
     return all;
   }
 
