@@ -103,7 +103,6 @@ public final class LedgerMember implements Callable<Integer> {
             .machineDirectory(data.resolve("shards"))
             .transport(transport)
             .bootstrap(members, "ledger")
-            .requireAllFounders(true)
             .options(
                 o ->
                     o.applyThreads(4)
