@@ -177,6 +177,7 @@ class WalToolTest {
         .containsPattern("cluster +00000000000000c1")
         .containsPattern("member +0000000000000003")
         .containsPattern("boot epoch +1\n")
+        .containsPattern("founding +none \\(group 7\\)")
         .containsPattern("00000000000000000001.wal +1 +16384 .*sealed")
         .containsPattern("\n +7 +0 +0 +0 +0 +1 +60\n")
         .containsPattern("\n +8 +4 +2 +0 +0 +1 +0\n")

@@ -150,6 +150,9 @@ final class ServiceProgram {
       case "level" -> node.status().membership().featureLevel();
       case "leads" -> node.readyTerm() > 0;
       case "transfer" -> ok(node.transferLeadership(number(words, 2)));
+      case "hears" ->
+          node.status().progress().stream()
+              .anyMatch(peer -> peer.id() == number(words, 2) && peer.active());
       case "snapshot" -> ok(node.takeSnapshot());
       case "read" -> node.read(group.total()).join().describe();
       case "open" -> client.openSession().join().id();

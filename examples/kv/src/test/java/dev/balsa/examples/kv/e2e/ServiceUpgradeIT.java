@@ -141,6 +141,12 @@ class ServiceUpgradeIT {
       for (int i = 0; i < 2 * ServiceProgram.TRAILING_ENTRIES; i++) {
         client.addInSession();
       }
+      // A leader keeps the entries of a follower that has answered within an election timeout.
+      String hears = "hears " + client.group() + " " + member.id();
+      Await.that(
+          member + " to count as down",
+          Cluster.SERVES,
+          () -> running().allMatch(each -> each.call(hears).equals("false")));
       running().forEach(client::snapshot);
     }
     start(member, build);
