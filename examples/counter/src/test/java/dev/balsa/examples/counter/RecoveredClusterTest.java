@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
@@ -80,7 +81,10 @@ class RecoveredClusterTest {
   }
 
   private static void await(RaftNode<Long> node, Predicate<Membership> condition) throws Exception {
-    while (!condition.test(node.status().membership())) {
+    // A configuration shows in the status when it is appended; a snapshot needs it applied.
+    for (Status now = node.status();
+        !condition.test(now.membership()) || now.appliedIndex() < now.membership().id().index();
+        now = node.status()) {
       node.after(Duration.ofMillis(20)).get();
     }
   }
