@@ -77,6 +77,27 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
+  void aClusterAtLevelOneAcceptsThePreviousReleaseUntilItIsRaised() {
+    cluster.all().forEach(member -> member.transport.reportFeatureLevel(1));
+    assertThat(level()).isEqualTo(1);
+    cluster.all().forEach(member -> restart(member.id, NEWEST));
+    assertThat(level()).isEqualTo(1);
+    assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
+        .isEqualTo(1);
+
+    long id = cluster.follower().id;
+    restart(id, 1);
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 1");
+    restart(id, NEWEST);
+    assertThat(raise().join().featureLevel()).isEqualTo(2);
+
+    restart(id, 1);
+    cluster.tick(30);
+    assertThat(cluster.leader().status().progress())
+        .anyMatch(peer -> peer.id() == id && !peer.active());
+  }
+
+  @Test
   void anUpgradedClusterKeepsItsLevelWhenAFounderArrivesLate() {
     cluster.beginWithoutFoundingId();
     cluster.crash(3);

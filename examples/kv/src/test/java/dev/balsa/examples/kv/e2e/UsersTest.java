@@ -195,7 +195,7 @@ class UsersTest {
   void theFeatureLevelIsRaisedByAnAdministratorOnly() {
     String endpoint = "--endpoints=" + cluster.member(1).endpoint();
     assertThat(Cluster.command("feature-level", "raise", endpoint, ROOT).succeeds().text())
-        .isEqualTo("feature level 1 (supported: 1)");
+        .isEqualTo("feature level 2 (supported: 2)");
     assertThat(Cluster.command("feature-level", "raise", endpoint, ALICE).fails(1).err())
         .contains("permission denied");
     assertThat(Cluster.command("feature-level", "lower").fails(2).err()).contains("'lower'");

@@ -250,7 +250,7 @@ public final class MemberMetrics {
     gauge(
         all,
         "balsa_feature_level",
-        "The cluster's feature level; below the newest, automatic repair is limited.",
+        "The cluster's feature level; at 0, automatic repair is limited.",
         status.membership().featureLevel());
     gauge(
         all,
