@@ -64,7 +64,7 @@ final class Launch {
     }
     asked = seeds == null ? null : new Seeds(seeds, transport);
     openStorage();
-    return RaftHost.builder(HostThreads.clock())
+    return RaftHost.manualBuilder(HostThreads.clock())
         .storage(storage)
         .transport(transport)
         .options(options)

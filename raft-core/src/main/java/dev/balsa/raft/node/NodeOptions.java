@@ -118,6 +118,12 @@ public record NodeOptions(
   /** The defaults. */
   public static final NodeOptions DEFAULTS = builder().build();
 
+  /**
+   * Validates the settings.
+   *
+   * @deprecated use {@link #builder()}, which names each setting and has defaults
+   */
+  @Deprecated
   public NodeOptions {
     Objects.requireNonNull(tick, "tick");
     Objects.requireNonNull(requestTimeout, "requestTimeout");
@@ -150,7 +156,12 @@ public record NodeOptions(
     requireAtLeast("scrubBytesPerSecond", scrubBytesPerSecond, 0);
   }
 
-  /** Settings with the defaults for the components from {@code snapshotEveryBytes} on. */
+  /**
+   * Settings with the defaults for the components from {@code snapshotEveryBytes} on.
+   *
+   * @deprecated use {@link #builder()}, which names each setting and has defaults
+   */
+  @Deprecated
   public NodeOptions(
       Duration tick,
       int electionTicks,

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.host.Host;
+import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.LogEngine;
@@ -76,7 +77,20 @@ public final class RaftHost implements AutoCloseable {
     return this;
   }
 
-  /** A builder of a host that lives by this clock. */
+  /**
+   * A builder of a host that has no threads and reads only this clock. The caller runs its {@link
+   * #agents()} and calls {@link #start}.
+   */
+  public static Builder manualBuilder(NanoClock clock) {
+    return new Builder(clock);
+  }
+
+  /**
+   * The same as {@link #manualBuilder}.
+   *
+   * @deprecated use {@link #manualBuilder}; unlike {@link #builder()}, this starts no threads
+   */
+  @Deprecated
   public static Builder builder(NanoClock clock) {
     return new Builder(clock);
   }
@@ -206,6 +220,10 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Void> stopGroup(long id) {
     return host.stop(id);
+  }
+
+  CompletableFuture<Void> stop(GroupLoop<?> instance) {
+    return host.stop(instance);
   }
 
   /**

@@ -508,10 +508,22 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Stops this group and keeps its data, while the other groups of its host go on; see {@link
+   * RaftHost#stopGroup}. Does not block, and may be called from a callback. It has no effect on a
+   * later instance of the group. A node from {@link #builder()} has the host to itself, and must
+   * still be {@linkplain #close closed} to release its threads, log and port.
+   *
+   * @return completes when the state machine is no longer used
+   */
+  public CompletableFuture<Void> stopGroup() {
+    return host.stop(loop);
+  }
+
+  /**
    * Hands leadership over if it leads, within an election timeout, then stops everything: further
    * requests are refused, every future ends, transport and log engine are closed. Waits for it,
    * unless called from a future's callback. A node that was got from {@link RaftHost#group} begins
-   * to stop its whole host, and does not wait.
+   * to stop its whole host, and does not wait; {@link #stopGroup} stops only the group.
    *
    * <p>Gives up as {@link #close(Duration)} does when nothing has been applied for an election
    * timeout plus 10 seconds, and after an election timeout plus one minute in any case.

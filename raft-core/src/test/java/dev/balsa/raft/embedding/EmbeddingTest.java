@@ -157,7 +157,7 @@ class EmbeddingTest {
     LogEngine storage = new MemoryLogEngine(new LogIdentity(5, new MemberId(1, 99), 1));
     Transport transport = MemoryNetwork.synchronous().transport("a");
     RaftHost host =
-        RaftHost.builder(HostThreads.clock()).storage(storage).transport(transport).build();
+        RaftHost.manualBuilder(HostThreads.clock()).storage(storage).transport(transport).build();
     RaftNode<String> colour = host.group(1, new Register(), members);
     RaftNode<String> size = host.group(2, new Register(), members);
     HostThreads threads = HostThreads.start(host, "shop");

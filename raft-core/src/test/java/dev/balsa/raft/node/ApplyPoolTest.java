@@ -43,7 +43,7 @@ class ApplyPoolTest {
   }
 
   private static RaftHost build(Consumer<NodeOptions.Builder> changes) {
-    return RaftHost.builder(HostThreads.clock())
+    return RaftHost.manualBuilder(HostThreads.clock())
         .storage(TestCluster.disk(1, 1))
         .transport(MemoryNetwork.synchronous().transport("a"))
         .options(options -> options.tick(Duration.ofMillis(10)))

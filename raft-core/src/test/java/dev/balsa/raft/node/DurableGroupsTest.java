@@ -26,7 +26,7 @@ class DurableGroupsTest {
   private void start() throws IOException {
     member.disk = member.disk.reopen();
     member.host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(member.disk)
             .transport(new SilentTransport(Long.MAX_VALUE))
             .machineDirectory(machines)

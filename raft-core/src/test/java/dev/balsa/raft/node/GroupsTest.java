@@ -80,7 +80,7 @@ class GroupsTest {
 
   private RaftHost host(MemoryLogEngine disk) {
     MemoryTransport transport = network.transport("here");
-    return RaftHost.builder(() -> 0).storage(disk).transport(transport).build();
+    return RaftHost.manualBuilder(() -> 0).storage(disk).transport(transport).build();
   }
 
   @Test
@@ -133,7 +133,7 @@ class GroupsTest {
     assertThat(member.status().membership().member(1).memberId().incarnation()).isEqualTo(100);
     MemoryLogEngine disk = member.disk;
     RaftHost foreign =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(new ForeignIdentity(disk, new LogIdentity(77, new MemberId(1, 666), 1)))
             .transport(network.transport("here"))
             .build();

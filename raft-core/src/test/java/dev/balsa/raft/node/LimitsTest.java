@@ -25,7 +25,11 @@ class LimitsTest {
 
   private static RaftHost build(
       LogEngine log, Transport transport, Consumer<NodeOptions.Builder> changes) {
-    return RaftHost.builder(() -> 0).storage(log).transport(transport).options(changes).build();
+    return RaftHost.manualBuilder(() -> 0)
+        .storage(log)
+        .transport(transport)
+        .options(changes)
+        .build();
   }
 
   private static void requireAtMost(
@@ -80,7 +84,7 @@ class LimitsTest {
   void allGroupsTogetherKeepSoManyBytesOfEntries() throws Exception {
     List<Long> limits = new ArrayList<>();
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(anyLog)
             .transport(anyTransport)
             .options(o -> o.entryCacheBytes(400_000).loops(2))

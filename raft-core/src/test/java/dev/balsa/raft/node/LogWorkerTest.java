@@ -130,7 +130,7 @@ class LogWorkerTest {
   @BeforeEach
   void lead() throws IOException {
     host =
-        RaftHost.builder(() -> nanos)
+        RaftHost.manualBuilder(() -> nanos)
             .storage(engine)
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .build();
@@ -293,7 +293,7 @@ class LogWorkerTest {
     List<RaftNode<Integer>> nodes = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       RaftHost one =
-          RaftHost.builder(() -> nanos)
+          RaftHost.manualBuilder(() -> nanos)
               .storage(engines.get(i))
               .transport(network.transport("m" + i))
               .build();

@@ -12,6 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Settings that are made one after the other. */
+@SuppressWarnings("deprecation") // The constructors must keep working.
 class NodeOptionsTest {
   private static final NodeOptions OTHERS =
       new NodeOptions(
@@ -108,7 +109,7 @@ class NodeOptionsTest {
   @Test
   void aHostKeepsWhatWasChangedBefore() throws Exception {
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(TestCluster.disk(1, 100))
             .transport(new SilentTransport(Long.MAX_VALUE))
             .options(options -> options.maxCommandBytes(10))

@@ -100,6 +100,21 @@ class RuntimeGroupsTest {
   }
 
   @Test
+  void aNodeStopsItsOwnGroupAndNoLaterInstance() {
+    TestMember member = create();
+    RaftNode<Integer> old = member.nodes.get(2L);
+
+    await(old.stopGroup());
+    assertThat(old.state()).isEqualTo(NodeState.STOPPED);
+    assertThat(member.host.runningGroups()).containsExactly(1L);
+    assertThat(propose(member, 1)).isEqualTo(1);
+
+    start(member, 2);
+    await(old.stopGroup());
+    assertThat(propose(member, 2)).isEqualTo(1);
+  }
+
+  @Test
   void aMemberIsNotDeletedUnlessForced() {
     TestMember member = cluster.other(create());
     assertThat(failureOf(member.host.deleteGroup(2)))
@@ -130,7 +145,7 @@ class RuntimeGroupsTest {
         .hasMessageContaining("group 2 was deleted on this host");
     cluster.crash(member.id);
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(member.disk)
             .transport(new SilentTransport(Long.MAX_VALUE))
             .build();
@@ -305,7 +320,7 @@ class RuntimeGroupsTest {
     Map<Long, Long> limits = new TreeMap<>();
     TestMember member = new TestMember(1, TestCluster.disk(1, 1));
     member.host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(member.disk)
             .transport(new SilentTransport(Long.MAX_VALUE))
             .options(options -> options.entryCacheBytes(1 << 20))

@@ -84,7 +84,7 @@ class StopTest {
   void aHostThatNeverStartedStops() throws IOException {
     TestCluster other = new TestCluster(1, 1, options -> {});
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(TestCluster.disk(1, 5))
             .transport(other.network.transport("unstarted"))
             .build();
@@ -102,7 +102,7 @@ class StopTest {
   @Test
   void aHostWhosePortIsTakenStops() throws IOException {
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(TestCluster.disk(9, 900))
             .transport(cluster.network.transport("m1"))
             .build();

@@ -51,7 +51,7 @@ public final class TestMember implements NodeListener {
     nodes.clear();
     machines.clear();
     host =
-        RaftHost.builder(clock)
+        RaftHost.manualBuilder(clock)
             .storage(disk)
             .transport(transport)
             .options(options)

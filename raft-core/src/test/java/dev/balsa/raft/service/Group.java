@@ -57,7 +57,7 @@ final class Group {
   void start(long id) {
     transports.put(id, network.transport("m" + id));
     RaftHost.Builder builder =
-        RaftHost.builder(() -> nanos)
+        RaftHost.manualBuilder(() -> nanos)
             .storage(disks.get(id))
             .transport(transports.get(id))
             .options(options);

@@ -82,7 +82,7 @@ class DiskUsageTest {
 
   private void start(int groups, Consumer<NodeOptions.Builder> changes) throws IOException {
     host =
-        RaftHost.builder(() -> nanos)
+        RaftHost.manualBuilder(() -> nanos)
             .storage(Wal.openOrFormat(config, 5, 1, new Random(3)))
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .options(options -> options.snapshotEveryBytes(EVERY).trailingBytes(TRAILING))

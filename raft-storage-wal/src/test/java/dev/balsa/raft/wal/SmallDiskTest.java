@@ -75,7 +75,7 @@ class SmallDiskTest {
   private void start(Consumer<NodeOptions.Builder> options) throws IOException {
     sum = new Sum();
     host =
-        RaftHost.builder(() -> nanos)
+        RaftHost.manualBuilder(() -> nanos)
             .storage(Wal.openOrFormat(config, 5, 1, new Random(3)))
             .transport(MemoryNetwork.turnedByHand().transport("here"))
             .options(options)
@@ -231,7 +231,7 @@ class SmallDiskTest {
     try (Wal wal = Wal.openOrFormat(config.withMaxEntryBytes(1 << 20), 5, 1, new Random(3))) {
       assertThatThrownBy(
               () ->
-                  RaftHost.builder(() -> nanos)
+                  RaftHost.manualBuilder(() -> nanos)
                       .storage(wal)
                       .transport(MemoryNetwork.turnedByHand().transport("here"))
                       .build())

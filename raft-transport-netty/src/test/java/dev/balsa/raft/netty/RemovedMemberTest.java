@@ -129,7 +129,7 @@ class RemovedMemberTest {
   private void start(long id) throws IOException {
     NettyTransport transport = transport(addresses.get(id), hostOf(id));
     RaftHost host =
-        RaftHost.builder(HostThreads.clock())
+        RaftHost.manualBuilder(HostThreads.clock())
             .storage(disks.get(id))
             .transport(transport)
             .options(options -> options.tick(Duration.ofMillis(50)).trailingEntries(0))

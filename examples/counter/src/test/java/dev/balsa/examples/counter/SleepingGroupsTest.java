@@ -54,7 +54,7 @@ class SleepingGroupsTest {
     Server(long id, Path directory, Members members) throws IOException {
       WalConfig wal = WalConfig.of(directory).withSegmentBytes(4 << 20);
       host =
-          RaftHost.builder(HostThreads.clock())
+          RaftHost.manualBuilder(HostThreads.clock())
               .storage(Wal.openOrFormat(wal, members.clusterId("sleep"), id, new SecureRandom()))
               .transport(NettyTransport.builder().bind(members.addresses().get(id)).build())
               .build();

@@ -163,6 +163,19 @@ public final class Host {
     return operations.<@Nullable Void>submit(id, remover::stop);
   }
 
+  /** Stops this instance of a group, and not one that has been added since. */
+  public CompletableFuture<@Nullable Void> stop(GroupLoop<?> instance) {
+    return operations.<@Nullable Void>submit(
+        instance.id(),
+        operation -> {
+          if (instance.equals(groups.find(instance.id()))) {
+            remover.stop(operation);
+          } else {
+            operation.succeed(null);
+          }
+        });
+  }
+
   public CompletableFuture<@Nullable Void> delete(long id, boolean force) {
     return operations.<@Nullable Void>submit(id, operation -> remover.delete(operation, force));
   }

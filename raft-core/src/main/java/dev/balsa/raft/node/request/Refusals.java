@@ -74,7 +74,7 @@ public final class Refusals {
             + MemberId.text(status.self().id())
             + " was removed from group "
             + status.group()
-            + "; send the request to a current member, and close this node");
+            + "; send the request to a current member, and call stopGroup() or, for a single group, close()");
   }
 
   public static Refusal notLeaderOf(long term, Status status) {

@@ -78,7 +78,7 @@ final class DurableCluster {
       machine = state instanceof FileTally durable ? durable : null;
       transport = network.transport("m" + id);
       RaftHost built =
-          RaftHost.builder(() -> nanos)
+          RaftHost.manualBuilder(() -> nanos)
               .storage(disk)
               .transport(transport)
               .machineDirectory(directory().getParent())

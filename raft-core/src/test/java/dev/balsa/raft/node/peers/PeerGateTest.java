@@ -395,7 +395,7 @@ class PeerGateTest {
     Message message = new TimeoutNow(new Route(new MemberId(2, 200), new MemberId(1, 100)), 1);
     Transport.Listener[] listener = new Transport.Listener[1];
     RaftHost host =
-        RaftHost.builder(() -> 0)
+        RaftHost.manualBuilder(() -> 0)
             .storage(TestCluster.disk(1, 100))
             .transport(new RecordingTransport(told, listener))
             .build();

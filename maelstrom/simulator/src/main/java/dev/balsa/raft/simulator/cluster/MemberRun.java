@@ -81,7 +81,7 @@ final class MemberRun<R> implements Turns.Member {
     storage = new ObservedLogEngine(engine, observed, world.checkers(), disk);
     transport = new SimulatedTransport(world.transports(), member);
     machine = member.machines().create();
-    RaftHost.Builder builder = RaftHost.builder(member.clock()::nanos);
+    RaftHost.Builder builder = RaftHost.manualBuilder(member.clock()::nanos);
     if (member.machines().directory() != null) {
       builder.machineDirectory(member.machines().directory());
     }

@@ -121,7 +121,7 @@ final class HostRun implements TransportOwner, Turns.Member, NodeListener {
 
   private void startHost(LogEngine engine) throws IOException {
     RaftHost built =
-        RaftHost.builder(fleet.scheduler::now)
+        RaftHost.manualBuilder(fleet.scheduler::now)
             .storage(engine)
             .transport(transport)
             .options(fleet.options)
