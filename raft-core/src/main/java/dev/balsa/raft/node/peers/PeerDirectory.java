@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>A working connection to the leader of any group is neither closed nor moved. A follower that
  * catches up replays old configurations, which may omit its leader or give a former address, and
  * receives the newer ones only if it keeps answering. A leader that cannot be reached at its
- * configured address is also tried at the one in its handshake.
+ * configured address is also tried at the one in its handshake. {@link PeerAddress} chooses among
+ * the addresses of different groups.
  *
  * <p>Each configuration that counts holds its members; a peer that nobody holds is forgotten. So a
  * change costs the size of one group, however many there are.
@@ -45,25 +46,28 @@ import org.slf4j.LoggerFactory;
 public final class PeerDirectory {
   /** What is known of one peer. */
   private static final class Peer {
-    private String address = "";
+    private final PeerAddress address;
+
+    /** The directories that the groups with this host as a member bind it to. */
+    private final Claims<Long> incarnations = new Claims<>();
+
     private long incarnation;
 
     /** The highest feature level of the configurations that have named it. */
     private int featureLevel;
 
-    /** The address that the transport has for it, empty if none. */
-    private String dialed = "";
-
-    private long dialedAtNanos;
-
-    /** The address in its latest handshake, empty if none. */
-    private String announced = "";
+    /** Whether the transport has dropped messages since it was given the current address. */
+    private boolean hasDropped;
 
     /** How many configurations name it. */
     private int holders;
 
     /** In how many groups it is sent to although it has left. */
     private int senders;
+
+    Peer(long electionNanos) {
+      this.address = new PeerAddress(electionNanos);
+    }
 
     boolean isUnused() {
       return holders == 0 && senders == 0;
@@ -80,6 +84,12 @@ public final class PeerDirectory {
 
     /** Those who have left for certain, and are still sent to. */
     private final TreeSet<Long> leaving = new TreeSet<>();
+
+    /** The peers whose address this group claims. */
+    private Set<Long> claimed = Set.of();
+
+    /** The contacts of a replica that waits to be admitted, which need not name this host. */
+    private Membership contacts;
 
     /** Whether a later commit, or a later tick, changes nothing here. */
     boolean isSettled() {
@@ -114,6 +124,9 @@ public final class PeerDirectory {
 
   private volatile boolean hasOutdated;
   private volatile long retryAtNanos;
+
+  /** Whether the transport has ever denied that a peer is reachable; the default never does. */
+  private boolean knowsReachability;
 
   /** How many groups are not settled. */
   private volatile int pending;
@@ -197,8 +210,10 @@ public final class PeerDirectory {
    * Whom a group without a configuration of its own may hear from: it could not answer them
    * otherwise. Counts until a configuration is committed.
    */
-  public void introduce(long group, Members contacts) {
-    onMembership(group, contacts.membership());
+  public synchronized void introduce(long group, Members contacts) {
+    Membership named = contacts.membership();
+    groups.computeIfAbsent(group, any -> new Group()).contacts = named;
+    onMembership(group, named);
   }
 
   /**
@@ -232,9 +247,9 @@ public final class PeerDirectory {
     }
     for (Member member : unchecked) {
       Peer peer = peers.get(member.id());
-      if (!peer.dialed.isEmpty()) {
+      if (!peer.address.dialed().isEmpty()) {
         context.transport.removePeer(member.id());
-        connect(member.id(), peer, peer.dialed);
+        connect(member.id(), peer, peer.address.dialed());
       }
     }
   }
@@ -247,8 +262,16 @@ public final class PeerDirectory {
     if (peer == null) {
       strangers.onConnected(id, announced);
     } else if (id != context.identity.member().id()) {
-      peer.announced = announced;
+      peer.address.onAnnounced(announced);
       updateTransport(id);
+    }
+  }
+
+  /** The transport drops messages to this peer. */
+  synchronized void onUnreachable(long id) {
+    Peer peer = peers.get(id);
+    if (peer != null) {
+      peer.hasDropped = true;
     }
   }
 
@@ -284,6 +307,10 @@ public final class PeerDirectory {
     if (!strangers.isEmpty()) {
       forgetSilentStrangers(now);
     }
+    // Sleeping groups report no status. Those that do come first: they have just seen who leads.
+    if (hasOutdated && now - retryAtNanos >= electionNanos / 2) {
+      retryOutdated();
+    }
   }
 
   private synchronized void forgetSilentStrangers(long now) {
@@ -304,39 +331,74 @@ public final class PeerDirectory {
       pending++;
     }
     membership.members().forEach(member -> hold(member, membership.featureLevel()));
+    updateClaims(group, known);
     publish();
   }
 
   private void hold(Member member, int featureLevel) {
-    Peer peer = peers.computeIfAbsent(member.id(), any -> new Peer());
+    Peer peer = peers.computeIfAbsent(member.id(), any -> new Peer(electionNanos));
     if (peer.holders == 0) {
       // It may be back in another directory than the one that left.
       peer.incarnation = 0;
       peer.featureLevel = 0;
       String answeredAt = strangers.onNamed(member.id());
       if (!answeredAt.isEmpty()) {
-        peer.dialed = answeredAt;
-        peer.dialedAtNanos = context.clock.nanoTime();
-        peer.announced = answeredAt;
+        peer.address.onDialed(answeredAt, context.clock.nanoTime());
+        peer.address.onAnnounced(answeredAt);
       }
     }
     peer.holders++;
     peer.featureLevel = Math.max(peer.featureLevel, featureLevel);
-    // The latest counts: its address is the one in force.
-    String address = Members.addressOf(member);
-    if (!address.equals(peer.address)) {
-      peer.address = address;
-      if (member.id() == context.identity.member().id()) {
-        ownAddress = address;
-      } else if (peer.dialed.isEmpty()) {
-        connect(member.id(), peer, address);
-      } else {
-        updateTransport(member.id());
+  }
+
+  /** Records what the group's configurations say of each peer; the latest one counts. */
+  private void updateClaims(long group, Group known) {
+    long self = context.identity.member().id();
+    Map<Long, String> named = new TreeMap<>();
+    Map<Long, Long> incarnations = new TreeMap<>();
+    boolean isMember = false;
+    for (Membership each : known.memberships) {
+      isMember |= each.contains(self) || each.equals(known.contacts);
+      for (Member member : each.members()) {
+        named.put(member.id(), Members.addressOf(member));
+        if (member.memberId().incarnation() != 0) {
+          incarnations.put(member.id(), member.memberId().incarnation());
+        }
       }
     }
-    long incarnation = member.memberId().incarnation();
-    if (incarnation != 0) {
-      peer.incarnation = incarnation;
+    Set<Long> affected = new TreeSet<>(known.claimed);
+    affected.addAll(named.keySet());
+    known.claimed = named.keySet();
+    for (long id : affected) {
+      Peer peer = peers.get(id);
+      if (peer == null) {
+        continue;
+      }
+      Long incarnation = incarnations.get(id);
+      peer.incarnations.set(group, isMember ? incarnation : null);
+      peer.incarnation =
+          peer.incarnations.latestOr(incarnation == null ? peer.incarnation : incarnation);
+      String before = peer.address.latest();
+      peer.address.claim(group, named.get(id), isMember);
+      onClaim(id, peer, !before.equals(peer.address.latest()));
+    }
+  }
+
+  private void onClaim(long id, Peer peer, boolean isLatestNew) {
+    String latest = peer.address.latest();
+    if (id == context.identity.member().id()) {
+      ownAddress = latest;
+    } else if (peer.address.dialed().isEmpty()) {
+      if (isLatestNew) {
+        knowsReachability |= !context.transport.isReachable(id);
+        connect(id, peer, latest);
+      }
+    } else {
+      // Such a transport may never report that the old address has failed.
+      if (isLatestNew && !knowsReachability && !leadsAnyGroup(id) && !mayNeedRepair()) {
+        connect(id, peer, latest);
+      }
+      updateTransport(id);
     }
   }
 
@@ -346,8 +408,8 @@ public final class PeerDirectory {
    * is tried, whatever would be said of it today: a cluster may have worked with it for long.
    */
   private void connect(long id, Peer peer, String address) {
-    peer.dialed = address;
-    peer.dialedAtNanos = context.clock.nanoTime();
+    peer.address.onDialed(address, context.clock.nanoTime());
+    peer.hasDropped = false;
     try {
       context.transport.addPeer(id, address);
     } catch (IllegalArgumentException e) {
@@ -363,6 +425,7 @@ public final class PeerDirectory {
     if (pending > 0) {
       maybeForget(status);
     }
+
     if (hasOutdated && context.clock.nanoTime() - retryAtNanos >= 0) {
       retryOutdated();
     }
@@ -378,7 +441,7 @@ public final class PeerDirectory {
     Membership latest = known.memberships.get(known.memberships.size() - 1);
     forgetLeaving(known, latest, sentTo);
     if (status.hardState().commit() >= latest.id().index()) {
-      forgetFormer(known, latest, sentTo);
+      forgetFormer(status.group(), known, latest, sentTo);
     }
     if (known.isSettled()) {
       pending--;
@@ -386,7 +449,7 @@ public final class PeerDirectory {
   }
 
   /** The configuration in force is committed: those before it will not come back. */
-  private void forgetFormer(Group known, Membership latest, Set<Long> sentTo) {
+  private void forgetFormer(long group, Group known, Membership latest, Set<Long> sentTo) {
     List<Membership> former = known.memberships.subList(0, known.memberships.size() - 1);
     for (Membership each : former) {
       for (Member member : each.members()) {
@@ -399,6 +462,7 @@ public final class PeerDirectory {
       }
     }
     former.clear();
+    updateClaims(group, known);
     publish();
   }
 
@@ -452,17 +516,21 @@ public final class PeerDirectory {
       }
       return !leads;
     }
-    String other = peer.dialed.equals(peer.address) ? peer.announced : peer.address;
-    if (other.isEmpty() || other.equals(peer.dialed)) {
+    if (peer.address.isSettled()) {
       return true;
     }
-    boolean hasFailed =
-        !context.transport.isReachable(id)
-            && context.clock.nanoTime() - peer.dialedAtNanos >= electionNanos;
-    // Either address of a leader may be the stale one, so they are tried in turn. An emptied
-    // member recognizes no leader until it has reached one, and its contacts may be outdated.
-    if ((leads || mayNeedRepair()) ? hasFailed : other.equals(peer.address)) {
-      connect(id, peer, other);
+    boolean isReachable = context.transport.isReachable(id);
+    knowsReachability |= !isReachable;
+    // An emptied member recognizes no leader until it has reached one, and its contacts may be
+    // outdated.
+    String next =
+        peer.address.choose(
+            knowsReachability ? isReachable : !peer.hasDropped,
+            leads || mayNeedRepair(),
+            context.clock.nanoTime());
+    if (!next.equals(peer.address.dialed())) {
+      connect(id, peer, next);
+      publish();
     }
     return false;
   }
@@ -491,7 +559,7 @@ public final class PeerDirectory {
     }
     forgetLeaving(known, Membership.NONE, Set.of());
     known.memberships.add(Membership.NONE);
-    forgetFormer(known, Membership.NONE, Set.of());
+    forgetFormer(group, known, Membership.NONE, Set.of());
   }
 
   private void publish() {
@@ -500,7 +568,7 @@ public final class PeerDirectory {
     peers.forEach(
         (id, peer) -> {
           if (peer.holders > 0) {
-            listening.put(id, peer.address);
+            listening.put(id, peer.address.published());
             if (peer.incarnation != 0) {
               incarnations.put(id, new Binding(peer.incarnation, peer.featureLevel));
             }

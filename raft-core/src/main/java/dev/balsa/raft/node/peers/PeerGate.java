@@ -149,6 +149,7 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public void onUnreachable(long peer) {
+    context.control.add(Task.of(() -> peers.onUnreachable(peer)));
     context.loops.post(loop -> loop.onUnreachable(peer));
   }
 
