@@ -11,6 +11,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
@@ -37,9 +38,18 @@ final class Launch {
   @Nullable AutoCloseable unadded;
 
   private @Nullable Seeds asked;
+  private Duration joinTimeout = Duration.ofSeconds(30);
 
   interface Steps<T> {
     T run() throws IOException;
+  }
+
+  void joinTimeout(Duration timeout) {
+    if (timeout.isNegative()) {
+      throw new IllegalArgumentException(
+          "joinTimeout must be at least 0 (joinTimeout=" + timeout + "); 0 asks each seed once");
+    }
+    joinTimeout = timeout;
   }
 
   boolean isComplete() {
@@ -62,7 +72,7 @@ final class Launch {
       throw new IllegalArgumentException(
           "a member either begins a cluster or joins one; give bootstrap(...) or join(...)");
     }
-    asked = seeds == null ? null : new Seeds(seeds, transport);
+    asked = seeds == null ? null : new Seeds(seeds, transport, HostThreads.clock(), joinTimeout);
     openStorage();
     return RaftHost.manualBuilder(HostThreads.clock())
         .storage(storage)
@@ -81,6 +91,9 @@ final class Launch {
   }
 
   HostThreads run(RaftHost host) throws IOException {
+    if (asked != null) {
+      asked.cancelWhen(host::isClosing);
+    }
     HostThreads threads = HostThreads.start(host, "balsa-" + MemberId.text(self), loop);
     try {
       host.start();

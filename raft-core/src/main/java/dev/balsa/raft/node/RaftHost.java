@@ -222,6 +222,10 @@ public final class RaftHost implements AutoCloseable {
     return host.stop(id);
   }
 
+  boolean isClosing() {
+    return context.state.closing;
+  }
+
   CompletableFuture<Void> stop(GroupLoop<?> instance) {
     return host.stop(instance);
   }

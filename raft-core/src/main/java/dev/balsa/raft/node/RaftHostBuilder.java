@@ -6,6 +6,7 @@ import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
@@ -82,6 +83,15 @@ public final class RaftHostBuilder {
    */
   public RaftHostBuilder join(String... seeds) {
     launch.seeds = List.of(seeds);
+    return this;
+  }
+
+  /**
+   * See {@link RaftNodeBuilder#joinTimeout}. Until it has passed, counted from {@link #start},
+   * adding a group without members also waits for a seed that runs a group.
+   */
+  public RaftHostBuilder joinTimeout(Duration timeout) {
+    launch.joinTimeout(timeout);
     return this;
   }
 

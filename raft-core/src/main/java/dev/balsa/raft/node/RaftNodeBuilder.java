@@ -9,6 +9,7 @@ import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
@@ -129,6 +130,17 @@ public final class RaftNodeBuilder<R> {
    */
   public RaftNodeBuilder<R> join(String... seeds) {
     launch.seeds = List.of(seeds);
+    return this;
+  }
+
+  /**
+   * How long {@link #start} keeps asking the seeds of {@link #join} while none answers, as when
+   * they are still starting. Default 30 seconds; with zero it asks each once.
+   *
+   * @throws IllegalArgumentException if it is negative
+   */
+  public RaftNodeBuilder<R> joinTimeout(Duration timeout) {
+    launch.joinTimeout(timeout);
     return this;
   }
 

@@ -17,6 +17,7 @@ import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -155,7 +156,7 @@ class MembersTest {
 
   @Test
   void impossibleSeedIsRefusedOnlyBeforeTheDirectoryIsFormatted() throws IOException {
-    Seeds seeds = new Seeds(List.of(" a:1\r", "http://b:1"), IGNORES_CASE);
+    Seeds seeds = new Seeds(List.of(" a:1\r", "http://b:1"), IGNORES_CASE, () -> 0, Duration.ZERO);
     assertThatThrownBy(seeds::ask)
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("join(...): not an address: http://b:1");

@@ -21,6 +21,7 @@ import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -193,7 +194,12 @@ class MovingHouseTest {
 
   @Test
   void whoeverCannotJoinIsToldWhy() throws Exception {
-    assertThatThrownBy(() -> builder(4).join(addresses.get(1L), addresses.get(2L)).start())
+    assertThatThrownBy(
+            () ->
+                builder(4)
+                    .join(addresses.get(1L), addresses.get(2L))
+                    .joinTimeout(Duration.ofMillis(300))
+                    .start())
         .isInstanceOf(IOException.class)
         .hasMessageContaining(addresses.get(1L))
         .hasMessageContaining("which cluster to join");
