@@ -43,12 +43,12 @@ public interface NodeListener {
 
   /**
    * This member has been removed from the group, by this configuration, which is committed. It
-   * takes part in nothing any more, and may be closed; its directory is of no further use, unless
-   * the same member is added again.
+   * takes part in nothing any more, and its data is of no further use, unless the same member is
+   * added again. {@link RaftNode#stopGroup} stops it without stopping its host.
    *
    * <p>Told again at each start, because that is how its log ends: also to a member that was added
    * again meanwhile, if it starts with its old directory and no peer reaches it for three election
-   * timeouts. Do not close that member; {@link RaftNode#state} returns to {@code RUNNING} when a
+   * timeouts. Do not stop that member; {@link RaftNode#state} returns to {@code RUNNING} when a
    * leader reaches it.
    */
   default void onRemoved(long group, Membership membership) {}

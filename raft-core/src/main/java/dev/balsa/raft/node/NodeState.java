@@ -7,7 +7,7 @@ public enum NodeState {
   RUNNING,
   /**
    * It has been removed from the group, and knows it for certain. It goes on to run, serves
-   * nothing, and harms nobody; it is time to close it.
+   * nothing, and harms nobody; see {@link NodeListener#onRemoved} for when to stop it.
    */
   REMOVED,
   /**

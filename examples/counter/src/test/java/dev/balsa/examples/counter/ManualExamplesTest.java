@@ -56,7 +56,7 @@ class ManualExamplesTest {
             .storage(Wal.in(directory))
             .transport(NettyTransport.builder().bind(address).build())
             .stateMachine(new Counter())
-            .join(seed) // ignored once it is a member
+            .join(seed) // asked only until this node is a member
             .start();
     try (joiner) {
       Configurations.awaitBound(leader);

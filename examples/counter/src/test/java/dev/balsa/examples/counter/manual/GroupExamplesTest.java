@@ -75,7 +75,8 @@ class GroupExamplesTest {
     }
     assertThat(add(shards.get(0), 5)).isEqualTo(5);
     shards.get(0).takeSnapshot().get();
-    hosts.get(0).stopGroup(7).get();
+    RaftNode<Applied<Long>> shard = shards.get(0);
+    shard.stopGroup().get(); // the host and its other groups go on
     assertThat(add(hosts.get(0).group(7, new Total()), 2)).isEqualTo(7);
 
     for (RaftHost host : hosts) {
