@@ -26,6 +26,8 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,18 +42,6 @@ import org.slf4j.LoggerFactory;
  * @param <R> what applying a command results in
  */
 public final class GroupApplier<R> {
-  /** What the group is notified of. Called by its loop. */
-  public interface Listener {
-    /** The state machine has applied everything up to here. */
-    void onApplied(long index);
-
-    /** The state machine has made a view of its state after this index. */
-    void onViewed(long index, StateMachine.Snapshot view);
-
-    /** The state machine has restored this snapshot, which has so many bytes. */
-    void onRestored(SnapshotMetadata snapshot, long bytes);
-  }
-
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final String STOPPED = "the node stopped before the command was applied here";
 
@@ -62,7 +52,7 @@ public final class GroupApplier<R> {
   private final TreeMap<Long, List<ReadBatch>> parked = new TreeMap<>();
   private volatile boolean hasParked;
   private GroupHandle group;
-  private Listener listener;
+  private LongConsumer onApplied;
   private long applied;
 
   private boolean isReportDue;
@@ -75,8 +65,7 @@ public final class GroupApplier<R> {
 
   private long restoredBytes;
 
-  /** Restored since the last report; null if none was. */
-  private SnapshotMetadata restored;
+  private Runnable restored;
 
   public GroupApplier(
       HostContext context, ApplyWorker worker, GroupHealth health, StateMachine<R> machine) {
@@ -87,9 +76,9 @@ public final class GroupApplier<R> {
   }
 
   /** The group's half on the loop; to be set once, before anything is applied. */
-  public void reportTo(GroupHandle loop, Listener listener) {
+  public void reportTo(GroupHandle loop, LongConsumer onApplied) {
     this.group = loop;
-    this.listener = listener;
+    this.onApplied = onApplied;
   }
 
   /** The machine is durable. Called before it starts. */
@@ -125,7 +114,7 @@ public final class GroupApplier<R> {
   /** Reports the applied index at once: the core does not compact what it has not heard of. */
   public void reportApplied() {
     long index = applied;
-    group.post(() -> listener.onApplied(index));
+    group.post(() -> onApplied.accept(index));
   }
 
   public long applied() {
@@ -233,21 +222,6 @@ public final class GroupApplier<R> {
     }
   }
 
-  /** To replace the machine's state by an installed snapshot. */
-  public Task restoring(SnapshotMetadata snapshot) {
-    return new Task() {
-      @Override
-      public void run() {
-        restore(snapshot);
-      }
-
-      @Override
-      public boolean mayTakeLong() {
-        return true;
-      }
-    };
-  }
-
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */
   void apply(List<Entry> entries, Proposal<R>[] awaited) {
     CommandBatch<R> batch = new CommandBatch<>(entries, awaited);
@@ -286,7 +260,8 @@ public final class GroupApplier<R> {
     }
   }
 
-  private void restore(SnapshotMetadata snapshot) {
+  /** Replaces the machine's state, and has the loop call {@code onRestored} with the size. */
+  public void restore(SnapshotMetadata snapshot, LongConsumer onRestored) {
     if (health.hasFailed()) {
       return;
     }
@@ -299,13 +274,14 @@ public final class GroupApplier<R> {
       return;
     }
     context.metrics.snapshotsInstalled.add(1);
-    restored = snapshot;
+    long bytes = restoredBytes;
+    restored = () -> onRestored.accept(bytes);
     onAppliedTo(snapshot.index());
     servePark();
   }
 
   /** Takes a view of the state, and hands it to the loop with the index it stands for. */
-  public void takeSnapshot() {
+  public void takeSnapshot(BiConsumer<Long, StateMachine.Snapshot> onViewed) {
     if (health.hasFailed()) {
       return;
     }
@@ -317,8 +293,8 @@ public final class GroupApplier<R> {
           () -> {
             // What this turn has applied is told only when it ends. A small state could be written
             // before that, and the core does not compact what it has not heard of.
-            listener.onApplied(index);
-            listener.onViewed(index, snapshot);
+            onApplied.accept(index);
+            onViewed.accept(index, snapshot);
           });
     } catch (Throwable e) {
       health.fail("the state machine could not be viewed for a snapshot at index " + applied, e);
@@ -396,10 +372,8 @@ public final class GroupApplier<R> {
   void report() {
     isReportDue = false;
     if (restored != null) {
-      SnapshotMetadata snapshot = restored;
-      long size = restoredBytes;
+      group.post(restored);
       restored = null;
-      group.post(() -> listener.onRestored(snapshot, size));
     }
     reportApplied();
   }

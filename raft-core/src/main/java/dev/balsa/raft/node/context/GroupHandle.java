@@ -36,7 +36,7 @@ public interface GroupHandle {
   /** Runs a task on the group's loop. For any thread. */
   void post(Task task);
 
-  /** Makes the group take part in this iteration. Call it before giving the core an input. */
+  /** Makes the group take part in an iteration. {@link GroupCore} does that for its inputs. */
   void touch();
 
   /** The loop's time in ticks, this iteration's tick included. */

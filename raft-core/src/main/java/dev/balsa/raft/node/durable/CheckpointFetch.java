@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Backoff;
@@ -45,7 +45,7 @@ public final class CheckpointFetch {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final DurableMachine machine;
   private final SnapshotFetch offer;
   private final long latest;
@@ -67,14 +67,14 @@ public final class CheckpointFetch {
   public CheckpointFetch(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       DurableMachine machine,
       SnapshotFetch offer,
       long latest,
       Listener listener) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.machine = machine;
     this.offer = offer;
     this.latest = latest;
@@ -105,7 +105,7 @@ public final class CheckpointFetch {
   }
 
   private boolean maybeGiveUp() {
-    long leader = raw.status().leader();
+    long leader = core.status().leader();
     // A member that has a leader fetches only from it.
     if (isCancelled || (leader != 0 && leader != offer.from().id())) {
       fail(new IOException("the leader has changed, or made another offer"));
@@ -244,7 +244,7 @@ public final class CheckpointFetch {
 
     void start() {
       // What was committed in a later term may contradict the leader of this member's term.
-      if (senderTerm > raw.status().hardState().term()
+      if (senderTerm > core.status().hardState().term()
           || snapshot.index() < offer.snapshot().index()) {
         listener.onFailed(
             new IOException("the checkpoint at " + snapshot.id() + " does not match the offer"));

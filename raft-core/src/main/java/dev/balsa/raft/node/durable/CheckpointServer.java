@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The loop's, but for {@link #open}. No file is touched under the lock.
  */
 @NullMarked
-public final class CheckpointServer {
+public final class CheckpointServer implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** How many checkpoints may exist at a time; further peers wait. */
@@ -49,7 +50,7 @@ public final class CheckpointServer {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final DurableMachine machine;
   private long checkAt = Long.MAX_VALUE;
 
@@ -67,10 +68,10 @@ public final class CheckpointServer {
   private @Nullable Exception failure;
 
   public CheckpointServer(
-      HostContext context, GroupHandle group, RawNode raw, DurableMachine machine) {
+      HostContext context, GroupHandle group, GroupCore core, DurableMachine machine) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.machine = machine;
   }
 
@@ -99,7 +100,7 @@ public final class CheckpointServer {
   }
 
   private synchronized void make(long lowestIndex) {
-    if (served.size() >= MAX_CHECKPOINTS || raw.status().appliedIndex() < lowestIndex) {
+    if (served.size() >= MAX_CHECKPOINTS || core.status().appliedIndex() < lowestIndex) {
       isMaking = false;
     } else {
       machine.checkpoint(new Making());
@@ -123,8 +124,8 @@ public final class CheckpointServer {
       group.post(
           () -> {
             // A state that is about to be replaced must not spread to other members.
-            if (!raw.isRestoring() && index >= raw.status().snapshotIndex()) {
-              snapshot = raw.snapshotMetadata(index);
+            if (!core.isRestoring() && index >= core.status().snapshotIndex()) {
+              snapshot = core.snapshotMetadata(index);
               restoresBefore = restores;
             }
           });
@@ -135,7 +136,7 @@ public final class CheckpointServer {
       group.post(
           () -> {
             SnapshotMetadata found = snapshot;
-            long term = raw.status().hardState().term();
+            long term = core.status().hardState().term();
             context.snapshots.add(Task.of(() -> hash(directory, found, term)));
           });
     }
@@ -224,10 +225,12 @@ public final class CheckpointServer {
     return served.isEmpty() ? 0 : served.lastEntry().getValue().bytes();
   }
 
+  @Override
   public long dueTick() {
     return checkAt;
   }
 
+  @Override
   public void onTick(long now) {
     if (now >= checkAt) {
       checkAt = discardIdle() ? now + context.options.electionTicks() : Long.MAX_VALUE;
@@ -238,10 +241,10 @@ public final class CheckpointServer {
   private synchronized boolean discardIdle() {
     boolean isAwaited =
         served.size() < MAX_CHECKPOINTS
-            && raw.status().progress().stream()
+            && core.status().progress().stream()
                 .filter(Status.PeerProgress::active)
                 // A follower whose database is lost goes on replicating while it fetches.
-                .anyMatch(peer -> peer.state().equals("snapshot") || raw.isRepairing(peer.id()));
+                .anyMatch(peer -> peer.state().equals("snapshot") || core.isRepairing(peer.id()));
     discardIf(
         checkpoint -> {
           long hashing =

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
@@ -25,16 +25,16 @@ public final class Flusher {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final DurableMachine machine;
   private CompletableFuture<DurableMachine.Flushed> pending = new CompletableFuture<>();
   private long patienceTicks;
   private long deadline = Long.MAX_VALUE;
 
-  public Flusher(HostContext context, GroupHandle group, RawNode raw, DurableMachine machine) {
+  public Flusher(HostContext context, GroupHandle group, GroupCore core, DurableMachine machine) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.machine = machine;
     this.patienceTicks = (long) PATIENCE * context.options.electionTicks();
   }
@@ -83,7 +83,7 @@ public final class Flusher {
   }
 
   private @Nullable IOException problemOf(DurableMachine.Flushed flushed) {
-    Status status = raw.status();
+    Status status = core.status();
     if (flushed.index() <= status.snapshotIndex()) {
 
       return flushed.isPartial()
@@ -96,7 +96,7 @@ public final class Flusher {
           : null;
     }
     // The previous release would hand a marker to its state machine; it cannot open this level.
-    int level = raw.snapshotMetadata(flushed.index()).membership().featureLevel();
+    int level = core.snapshotMetadata(flushed.index()).membership().featureLevel();
     return level >= Marker.FEATURE_LEVEL
         ? null
         : new IOException(

@@ -13,13 +13,12 @@ import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
-import dev.balsa.raft.node.reconfig.GroupReplacement;
-import dev.balsa.raft.node.reconfig.SelfWatch;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
@@ -187,22 +186,21 @@ public final class GroupStart {
         HostSettings.coreConfig(context.options, identity.member(), id, identity.bootEpoch());
     RawNode raw = new RawNode(config, log, applied, traces.apply(id));
     state.maybeRequestState(raw);
-    GroupRepair.requireRepairable(context, id, raw);
     Tombstone tombstone = context.storage.tombstone(id);
     if (tombstone != null) {
       raw.setForgottenLog(tombstone.last());
     }
+    GroupCore core = new GroupCore(raw);
+    GroupRepair.requireRepairable(context, id, core);
     if (isFirstDirectory) {
-      requireOwnDirectory(context, id, raw.status().membership());
+      requireOwnDirectory(context, id, core.status().membership());
     }
-    GroupReplacement replacement = new GroupReplacement(context, raw, id, log, gate::onLoss);
+
     loop.peers().recover(id, log);
-    if (raw.status().membership().members().isEmpty()) {
+    if (core.status().membership().members().isEmpty()) {
       loop.peers().introduce(id, origin.contacts(id));
     }
-    SelfWatch self = new SelfWatch(identity.member(), context.options.electionTicks(), log);
-    return new GroupLoop<>(
-        context, loop, state.health, gate.share(), raw, state.applier, self, replacement);
+    return new GroupLoop<>(context, loop, state.health, gate, core, state.applier, log);
   }
 
   /** A release must not apply, or vote on, a log that may hold what it cannot read. */

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.leadership;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
 @NullMarked
-public final class LeaderPlacement implements LeaderBalancer.Group {
+public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** The group's requests, which a transfer has to respect. */
   public interface Requests {
     /** Whether a membership change is in progress, which a transfer would fail. */
@@ -41,7 +42,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Requests requests;
   private final LeaderBalancer balancer;
   private final long self;
@@ -79,12 +80,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
   public LeaderPlacement(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       Requests requests,
       LeaderBalancer balancer) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.requests = requests;
     this.balancer = balancer;
     this.self = context.identity.member().id();
@@ -93,6 +94,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
   }
 
   /** Called after each turn that may have changed the leader or the configuration. */
+  @Override
   public void onStatus(Status status) {
     IdSet before = candidates;
     if (!status.membership().equals(membership)) {
@@ -165,17 +167,19 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
 
   // ---------------------------------------------------------------- priority
 
+  @Override
   public long dueTick() {
     return isOutranked ? nextCheck : Long.MAX_VALUE;
   }
 
   /** Transfers to the voter of the highest priority that has been healthy for long enough. */
+  @Override
   public void onTick(long now) {
     if (now < dueTick()) {
       return;
     }
     nextCheck = now + electionTicks / 2;
-    Status status = raw.status();
+    Status status = core.status();
     long best = self;
     for (Status.PeerProgress peer : status.progress()) {
       long id = peer.id();
@@ -201,7 +205,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
 
   private void transferForBalance(long peer) {
     group.touch();
-    Status status = raw.status();
+    Status status = core.status();
     boolean isStarted =
         candidates.contains(peer)
             && isFit(status, peer)
@@ -222,7 +226,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
    * those to the one that leads the fewest groups. If none is fit, the core takes the furthest.
    */
   public void handOver(String cause) {
-    Status status = raw.status();
+    Status status = core.status();
     long chosen =
         status.progress().stream()
             // A second candidate would split the vote with the one of a transfer in progress.
@@ -235,10 +239,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
             .orElse(0L);
     requests.handOver(chosen, cause);
     // At once, so that the next group sees it counted.
-    onStatus(raw.status());
+    onStatus(core.status());
   }
 
   /** The group has stopped. */
+  @Override
   public void stop() {
     balancer.remove(this);
   }
@@ -250,7 +255,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group {
     long overdue = commits.oldIndex(group.ticks());
     return status.membership().voters().contains(peer)
         && status.progress().stream().anyMatch(each -> each.id() == peer && each.match() >= overdue)
-        && raw.isCaughtUp(peer)
+        && core.isCaughtUp(peer)
         && context.transport.isReachable(peer);
   }
 

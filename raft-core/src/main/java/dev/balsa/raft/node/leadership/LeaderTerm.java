@@ -6,6 +6,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * {@link #abort}, which cannot rely on either; no callback runs under it.
  */
 @NullMarked
-public final class LeaderTerm {
+public final class LeaderTerm implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final GroupHandle group;
@@ -61,6 +62,7 @@ public final class LeaderTerm {
   }
 
   /** Called by the loop when this member no longer leads. */
+  @Override
   public void stop() {
     if (leading != 0) {
       leading = 0;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.GroupTask;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -84,9 +86,9 @@ final class ElectionPacer {
   }
 
   /** One group's place in the queue. */
-  final class Ticket {
+  final class Ticket implements GroupPart {
     private final GroupHandle group;
-    private final RawNode raw;
+    private final GroupCore core;
     private final GroupClock clock;
 
     /** From the start until it knows a leader, or must not wait any longer. */
@@ -97,15 +99,15 @@ final class ElectionPacer {
     private long admittedAt;
     private long campaignedAt = NEVER;
 
-    Ticket(GroupHandle group, RawNode raw, GroupClock clock) {
+    Ticket(GroupHandle group, GroupCore core, GroupClock clock) {
       this.group = group;
-      this.raw = raw;
+      this.core = core;
       this.clock = clock;
     }
 
     /** Lets the group campaign soon, or queues it. Pacing helps only groups that can sleep. */
     void start(boolean canSleep) {
-      Status status = raw.status();
+      Status status = core.status();
       isPaced =
           canSleep
               && status.membership().isVoter(status.self().id())
@@ -117,7 +119,7 @@ final class ElectionPacer {
       if (isPaced) {
         admit();
       }
-      raw.hastenElection();
+      core.hastenElection();
     }
 
     private void admit() {
@@ -135,8 +137,8 @@ final class ElectionPacer {
     private void resume() {
       clock.resume(group.ticks());
       group.touch();
-      if (!isPeerCampaigning && raw.status().leader() == 0) {
-        raw.hastenElection();
+      if (!isPeerCampaigning && core.status().leader() == 0) {
+        core.hastenElection();
       }
     }
 
@@ -150,18 +152,20 @@ final class ElectionPacer {
       }
     }
 
-    void onVoteRequest(RequestVote request) {
-      if (!isPaced) {
+    @Override
+    public void onMessage(Message message) {
+      if (!isPaced || !(message instanceof RequestVote request)) {
         return;
       }
-      isPeerCampaigning = request.lastLog().isAtLeast(raw.status().last());
+      isPeerCampaigning = request.lastLog().isAtLeast(core.status().last());
       if (!isPeerCampaigning) {
         // The candidate may have a client, and this replica may be the only one that can win.
         bypass();
       }
     }
 
-    void onSoftState(SoftState state) {
+    @Override
+    public void onSoftState(SoftState before, SoftState state) {
       if (state.leader() == 0) {
         if (state.role() != RoleType.FOLLOWER) {
           campaignedAt = Math.min(campaignedAt, group.ticks());
@@ -190,8 +194,8 @@ final class ElectionPacer {
       }
     }
 
-    /** Does not call the core. */
-    void stop() {
+    @Override
+    public void stop() {
       admitted.remove(this);
       waiting.remove(this);
     }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.ChangeMembership;
+import dev.balsa.raft.message.ChangeMembershipResponse;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.ProposeResponse;
 import dev.balsa.raft.message.ReadIndexResponse;
@@ -12,7 +13,9 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
@@ -45,13 +48,13 @@ import java.util.function.Supplier;
  *
  * @param <R> what applying a command results in
  */
-final class GroupClients<R> implements LeaderPlacement.Requests {
+final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private final HostContext context;
   private final GroupParts<R> parts;
   private final GroupHandle group;
   private final LeaderLinks links;
   private final long requestTicks;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Endings<R> endings;
   private final Proposer<R> proposer;
   private final PendingReads reads;
@@ -67,22 +70,25 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
 
   private long followed;
 
+  private SoftState soft = new SoftState(RoleType.FOLLOWER, 0);
+
   GroupClients(HostContext context, GroupParts<R> parts, PeerReports reports, LeaderLinks links) {
-    RawNode raw = parts.raw();
+    GroupCore core = parts.core();
     this.context = context;
     this.parts = parts;
     this.group = parts.group();
     this.links = links;
     this.requestTicks = HostSettings.requestTicks(context.options);
-    this.raw = raw;
+    this.core = core;
     this.endings = new Endings<>(context, parts.group().applies());
-    this.proposer = new Proposer<>(context, raw, endings, raw.status().appliedIndex());
-    this.reads = new PendingReads(context, raw, endings);
-    this.transfers = new Transfers(raw, endings);
-    this.changes = new PendingMemberships(context, raw, endings);
+    this.proposer = new Proposer<>(context, core, endings, core.status().appliedIndex());
+    this.reads = new PendingReads(context, core, endings);
+    this.transfers = new Transfers(core, endings);
+    this.changes = new PendingMemberships(context, core, endings);
     this.checks =
         new MembershipChanges(
-            new CheckedRequest.Scope(context, reports, raw, endings, changes, reads::probe), group);
+            new CheckedRequest.Scope(context, reports, core, endings, changes, reads::probe),
+            group);
   }
 
   /** Whether nobody waits. */
@@ -100,7 +106,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
   }
 
   /** The tick at which somebody's time may be over; never too late, and too early at times. */
-  long dueTick() {
+  @Override
+  public long dueTick() {
     return Math.min(checks.dueTick(), isIdle() ? Long.MAX_VALUE : earliestDeadline);
   }
 
@@ -143,8 +150,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     expect(read.deadline);
     if (group.isOut()) {
       endings.end(() -> read.refuse(stopped()));
-    } else if (read.isLocal && (raw.isRestoring() || context.directory.hasFinding())) {
-      Refusal refusal = new Refusal(Refusal.Reason.RESTORING, raw.status().leader());
+    } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding())) {
+      Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
       endings.end(() -> read.refuse(refusal));
     } else if (read.isLocal) {
       endings.end(() -> parts.applier().readLocally(read));
@@ -162,7 +169,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
   }
 
   private void onRestoreAsk(RestoreAsk ask) {
-    Refusal refusal = isGone() ? gone() : guarded(ask, raw::restoreFromLeader);
+    Refusal refusal = isGone() ? gone() : guarded(ask, core::restoreFromLeader);
     endings.end(refusal == null ? () -> ask.succeed(null) : () -> ask.refuse(refusal));
   }
 
@@ -211,7 +218,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     parts.events().onTransfer(cause);
     // What was asked before goes before.
     proposer.flush();
-    return raw.transferLeadership(target);
+    return core.transferLeadership(target);
   }
 
   @Override
@@ -224,7 +231,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
   }
 
   private Refusal gone() {
-    return group.isOut() ? stopped() : Refusals.removed(raw.status());
+    return group.isOut() ? stopped() : Refusals.removed(core.status());
   }
 
   private static Refusal stopped() {
@@ -236,7 +243,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
   /** Brings to the core what has gathered. */
   void flush() {
     if (parts.self().isRemoved()) {
-      refuseUnsent(Refusals.removed(raw.status()));
+      refuseUnsent(Refusals.removed(core.status()));
     } else if (link != null && link.isOneWay(group.ticks())) {
       if (canFlush()) {
         // The unanswered probes may all have been of another group, whose leader lacks a quorum.
@@ -256,8 +263,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     }
   }
 
-  /** A peer has sent this, and the core has seen it. */
-  void onMessage(Message message) {
+  @Override
+  public void onMessage(Message message) {
     checks.onMessage(message);
     if (link == null || message.from() != followed) {
       return;
@@ -275,10 +282,16 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     }
   }
 
-  /** A peer has sent a membership change or its outcome, which the core does not see. */
-  void onChangeMessage(Message message) {
-    expect(group.ticks() + requestTicks);
-    checks.onMessage(message);
+  /** The core does not see a peer's membership change, or its outcome. */
+  @Override
+  public boolean intercept(Message message) {
+    boolean isChange =
+        message instanceof ChangeMembership || message instanceof ChangeMembershipResponse;
+    if (isChange) {
+      expect(group.ticks() + requestTicks);
+      checks.onMessage(message);
+    }
+    return isChange;
   }
 
   boolean isProbeAnswer(Message message) {
@@ -321,12 +334,14 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     proposer.onRestored(index);
   }
 
-  void onStatus(Status status) {
+  @Override
+  public void onStatus(Status status) {
     checks.onStatus(status);
   }
 
-  /** Another role of this member, or another leader. */
-  void onSoftState(SoftState before, SoftState now) {
+  @Override
+  public void onSoftState(SoftState before, SoftState now) {
+    soft = now;
     if (now.leader() != before.leader() || before.role() == RoleType.LEADER) {
       follow(now.role() == RoleType.LEADER ? 0 : now.leader());
       // By then a new leader has settled what the last one left open, if there is to be one.
@@ -339,7 +354,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
   }
 
   /** It is this tick; of those before it some may not have been told. */
-  void onTick(long now, SoftState soft) {
+  @Override
+  public void onTick(long now) {
     proposer.onTick(now);
     reads.onTick(now);
     changes.onTick(now);
@@ -353,8 +369,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     endings.flush();
   }
 
-  /** Nothing is asked of the core any more: ends all; returns why what waits elsewhere ends. */
-  Refusal stop() {
+  @Override
+  public void stop() {
     Refusal refusal = stopped();
     follow(0);
     proposer.stop(refusal);
@@ -363,6 +379,5 @@ final class GroupClients<R> implements LeaderPlacement.Requests {
     checks.stop(refusal);
     changes.stop();
     endings.flush();
-    return refusal;
   }
 }

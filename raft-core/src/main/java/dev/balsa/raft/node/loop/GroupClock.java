@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.RawNode;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.GroupSleep;
 
@@ -16,7 +16,7 @@ import dev.balsa.raft.node.peers.GroupSleep;
 final class GroupClock implements GroupSleep.Clock {
   private final HostContext context;
   private final HostLoop loop;
-  private final RawNode raw;
+  private final GroupCore core;
   private long toldOf;
 
   /** Whether the last tick did not count. */
@@ -25,10 +25,10 @@ final class GroupClock implements GroupSleep.Clock {
   /** While the group sleeps its core gets no ticks and is never due. */
   private boolean isPaused;
 
-  GroupClock(HostContext context, HostLoop loop, RawNode raw) {
+  GroupClock(HostContext context, HostLoop loop, GroupCore core) {
     this.context = context;
     this.loop = loop;
-    this.raw = raw;
+    this.core = core;
   }
 
   /** The loop has taken the group: its time counts from here. */
@@ -54,7 +54,7 @@ final class GroupClock implements GroupSleep.Clock {
 
   private void tellOf(long tick) {
     if (toldOf < tick && !isPaused) {
-      raw.tick(context.clock.nanoTime(), (int) Math.min(tick - toldOf, Integer.MAX_VALUE));
+      core.tick(context.clock.nanoTime(), (int) Math.min(tick - toldOf, Integer.MAX_VALUE));
       context.metrics.coreTicks.add(1);
       toldOf = tick;
       hasDropped = false;
@@ -63,7 +63,7 @@ final class GroupClock implements GroupSleep.Clock {
 
   /** The tick at which the core has to be told, if nothing happens until then. */
   long dueTick() {
-    return isPaused ? Long.MAX_VALUE : toldOf + raw.ticksUntilDue();
+    return isPaused ? Long.MAX_VALUE : toldOf + core.ticksUntilDue();
   }
 
   /** Whether the core has to be told now. Most turns have no tick, and need not ask it. */

@@ -12,6 +12,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
-final class GroupEventLog {
+final class GroupEventLog implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final BooleanSupplier isCorrupt;
@@ -69,7 +70,8 @@ final class GroupEventLog {
             + describe(last.membership()));
   }
 
-  void onMessage(Message message) {
+  @Override
+  public void onMessage(Message message) {
     boolean isPreVote = message instanceof RequestVote vote && vote.preVote();
     boolean isNewer = message.term() > last.hardState().term() && !isPreVote;
     if (message instanceof TimeoutNow || (isNewer && trigger == null)) {
@@ -87,7 +89,8 @@ final class GroupEventLog {
     transferCause = cause;
   }
 
-  void onStatus(Status now) {
+  /** Called before the Ready is carried out, so that the log has an event before its effects. */
+  void logChanges(Status now) {
     Status before = last;
     last = now;
     if (LOG.isInfoEnabled()) {

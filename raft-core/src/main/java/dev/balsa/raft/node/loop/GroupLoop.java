@@ -1,25 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.RawNode;
-import dev.balsa.raft.message.ChangeMembership;
-import dev.balsa.raft.message.ChangeMembershipResponse;
-import dev.balsa.raft.message.Heartbeat;
-import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.Replacement;
-import dev.balsa.raft.message.RequestVote;
-import dev.balsa.raft.message.Sleep;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
+import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
-import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.apply.ParkedReads;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.durable.CheckpointServer;
@@ -27,30 +22,33 @@ import dev.balsa.raft.node.leadership.LeaderPlacement;
 import dev.balsa.raft.node.leadership.LeaderTerm;
 import dev.balsa.raft.node.peers.GroupAccess;
 import dev.balsa.raft.node.peers.GroupSleep;
+import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.peers.PeerGroup;
+import dev.balsa.raft.node.peers.PeerUpdates;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
 import dev.balsa.raft.node.reconfig.GroupFounding;
 import dev.balsa.raft.node.reconfig.GroupReplacement;
-import dev.balsa.raft.node.reconfig.SelfWatch;
+import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.node.request.Read;
-import dev.balsa.raft.node.request.Refusals;
 import dev.balsa.raft.node.request.Request;
 import dev.balsa.raft.node.request.RequestInbox;
-import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Signal;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.sched.TaskQueue;
 import dev.balsa.raft.node.sched.TickWheel;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotInstall;
+import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
-import dev.balsa.raft.spi.StateMachine;
-import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
- * One group on its loop: feeds its core and carries out its Readys, one for each turn.
+ * One group on its loop: runs its iterations, and calls its {@linkplain GroupPart parts} in them.
  *
  * <p>In a turn it takes what waits for it, up to a bound, so that a busy group does not hold up the
  * others; what is left makes it take part in the next turn. A group to which nothing happens takes
@@ -60,35 +58,32 @@ import java.util.function.Consumer;
  *
  * @param <R> what applying a command results in
  */
-public final class GroupLoop<R> extends TickWheel.Timer
-    implements PeerGroup, ReadyWork.Listener, GroupApplier.Listener {
+public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
   /** How much of each kind a group takes in one turn. */
   private static final int MAX_PER_TURN = 1_024;
 
   private final HostContext context;
   private final HostLoop host;
   private final GroupHealth health;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupApplier<R> applier;
   private final GroupClock clock;
   private final GroupSleep sleep;
   private final GroupClients<R> clients;
   private final GroupSnapshots snapshots;
-  private final Retries retries;
   private final GroupRepair repair;
   private final ReadyWork<R> work;
-  private final SelfWatch self;
+  private final SelfRemoval self;
   private final GroupReplacement replacement;
   private final GroupEventLog events;
   private final GroupAccess access;
-  private final GroupFounding founding;
-  private final FoundingLevel foundingLevel;
   private final LeaderTerm leaderTerm;
   private final LeaderPlacement placement;
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
+  private final GroupPart[] parts;
   private final TaskQueue messages = new TaskQueue();
-  private final CommitNotices notices = new CommitNotices();
+
   private final RequestInbox requests;
   private final Consumer<Request<?>> requestHandler;
 
@@ -103,9 +98,6 @@ public final class GroupLoop<R> extends TickWheel.Timer
   private boolean isActive;
   private volatile boolean isStopped;
 
-  /** Whether the status that people see is behind in more than what heartbeats bring. */
-  private boolean isStatusOld;
-
   private volatile boolean isStatusAsked;
   private volatile Status status;
 
@@ -113,42 +105,68 @@ public final class GroupLoop<R> extends TickWheel.Timer
       HostContext context,
       HostLoop host,
       GroupHealth health,
-      RequestGate messageGate,
-      RawNode raw,
+      PeerGate gate,
+      GroupCore core,
       GroupApplier<R> applier,
-      SelfWatch self,
-      GroupReplacement replacement) {
+      RecoveredLog log) {
     this.context = context;
     this.host = host;
     this.health = health;
-    this.raw = raw;
+    this.core = core;
     this.applier = applier;
-    this.status = raw.status();
-    this.clock = new GroupClock(context, host, raw);
-    this.sleep = new GroupSleep(context, this, raw, clock, host.hostLinks());
-    this.snapshots = new GroupSnapshots(context, this, raw, applier, host.log());
-    this.retries = new Retries(context, this);
+    PeerDirectory peers = host.peers();
+    this.replacement = new GroupReplacement(context, this, core, log, gate::onLoss);
+    this.status = core.status();
+    this.clock = new GroupClock(context, host, core);
+    this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
+    SnapshotInstall install = new SnapshotInstall(context, this, core, applier, snapshots);
+    Retries retries = new Retries(context, this);
     this.repair =
-        new GroupRepair(context, this, raw, snapshots, host.log(), host.peers().reports());
-    this.self = self;
-    this.replacement = replacement;
-    this.events = new GroupEventLog(status, () -> raw.firstCorruptIndex() != 0);
-    GroupParts<R> parts = new GroupParts<>(this, raw, applier, snapshots, self, events);
-    this.clients = new GroupClients<>(context, parts, host.peers().reports(), host.leaderLinks());
-    this.work = new ReadyWork<>(context, parts, clients, retries, this);
+        new GroupRepair(context, this, core, snapshots, install, host.log(), peers.reports());
+    this.self = new SelfRemoval(context, this, core, log);
+    this.events = new GroupEventLog(status, () -> core.firstCorruptIndex() != 0);
+    GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, events);
+    this.clients = new GroupClients<>(context, shared, peers.reports(), host.leaderLinks());
+    this.sleep =
+        new GroupSleep(context, this, core, clock, host.hostLinks(), clients::isProbeAnswer);
+    ColdReads coldReads = new ColdReads(context, this, core, retries, repair::checkEntries);
+    this.work =
+        new ReadyWork<>(
+            context, shared, clients, install, coldReads, replacement, peers, this::onSoftState);
+    this.firstElection = host.pacer().new Ticket(this, core, clock);
+    this.placement = new LeaderPlacement(context, this, core, clients, host.balancer());
+    this.leaderTerm = new LeaderTerm(this, context.listener);
+    // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
+    this.parts =
+        Stream.of(
+                new GroupFounding(context, peers, core, health.id()),
+                retries,
+                repair,
+                snapshots.trimmer(),
+                install,
+                snapshots.checkpoints(),
+                snapshots,
+                sleep,
+                firstElection,
+                self,
+                events,
+                new PeerUpdates(peers),
+                clients,
+                replacement,
+                placement,
+                new FoundingLevel(
+                    context, peers.reports(), core, status, applier.durable() != null),
+                new ParkedReads(context, this, applier),
+                leaderTerm)
+            .filter(Objects::nonNull)
+            .toArray(GroupPart[]::new);
     this.requestHandler = this::onRequest;
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.access = new GroupAccess(() -> status, context.options.checkQuorum());
-    this.foundingLevel =
-        new FoundingLevel(context, host.peers().reports(), raw, status, applier.durable() != null);
-    this.founding = new GroupFounding(context, host.peers(), raw, health.id());
-    this.gates = new GroupGates(context, messageGate);
-    this.firstElection = host.pacer().new Ticket(this, raw, clock);
-    this.placement = new LeaderPlacement(context, this, raw, clients, host.balancer());
-    this.leaderTerm = new LeaderTerm(this, context.listener);
+    this.gates = new GroupGates(context, gate.share());
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
-    applier.reportTo(this, this);
+    applier.reportTo(this, work::onApplied);
   }
 
   public HostLoop host() {
@@ -244,12 +262,13 @@ public final class GroupLoop<R> extends TickWheel.Timer
 
   /** Whether this member leads and has somebody to hand over to. */
   boolean isHandingOver() {
-    return !isOut() && isLeader() && raw.status().transferee() != 0;
+    return !isOut() && isLeader() && core.status().transferee() != 0;
   }
 
   /** The loop has it now: its first turn names the peers. */
   void begun() {
     clock.start();
+    core.attach(this::touch);
     events.onStarted();
     host.peers().onStarted(id(), status.membership());
     touch();
@@ -262,10 +281,9 @@ public final class GroupLoop<R> extends TickWheel.Timer
   }
 
   void shareCache(int groups) {
-    raw.setEntryCacheBytes(HostSettings.entryCacheShare(context.options, groups));
+    core.setEntryCacheBytes(HostSettings.entryCacheShare(context.options, groups));
   }
 
-  /** Something comes in: the group takes part in this turn. To be called before the core hears. */
   @Override
   public void touch() {
     takePart();
@@ -325,37 +343,25 @@ public final class GroupLoop<R> extends TickWheel.Timer
       return;
     }
     Message message = taken.message;
-    if (raw.isOfOtherFounding(message)) {
+    if (core.isOfOtherFounding(message)) {
       onOtherFounding(message);
       return;
     }
-    if (!founding.admits(message) || repair.onMessage(message)) {
-      return;
+    for (GroupPart part : parts) {
+      if (part.intercept(message)) {
+        return;
+      }
     }
-    if (!clients.isProbeAnswer(message)) {
-      sleep.onMessage(message);
+    replacement.step(message);
+    for (GroupPart part : parts) {
+      part.onMessage(message);
     }
-    if (message instanceof Sleep) {
-      return;
-    }
-    if (message instanceof ChangeMembership || message instanceof ChangeMembershipResponse) {
-      clients.onChangeMessage(message);
-      return;
-    }
-    replacement.step(this, message);
-    if (message instanceof RequestVote request) {
-      firstElection.onVoteRequest(request);
-    }
-    self.onMessage(message);
-    events.onMessage(message);
-    clients.onMessage(message);
-    isStatusOld |= !(message instanceof Heartbeat || message instanceof HeartbeatResponse);
   }
 
   /** Only the core may see it: the other parts would take its terms and indexes for this log's. */
   private void onOtherFounding(Message message) {
-    raw.stepNoCopy(message);
-    isStatusOld = true;
+    core.step(message);
+    core.invalidateStatus();
     if (message.route().isFounded()) {
       host.peers().conflicts().onMessage(this, message.route());
     }
@@ -377,15 +383,9 @@ public final class GroupLoop<R> extends TickWheel.Timer
     post(repair::checkEntries);
   }
 
-  @Override
-  public Task verifiedFirst(SnapshotMetadata snapshot, Task restore) {
-    return repair.verifiedFirst(snapshot, restore);
-  }
-
   void onUnreachable(long peer) {
     if (isLeader()) {
-      touch();
-      raw.unreachable(peer);
+      core.unreachable(peer);
     }
   }
 
@@ -394,16 +394,13 @@ public final class GroupLoop<R> extends TickWheel.Timer
     if (peer == soft.leader()) {
       events.onLeaderGone();
       sleep.onActivity();
-      touch();
-      raw.hastenElection();
+      core.hastenElection();
     }
   }
 
   void onStorageFull(boolean full) {
     sleep.onActivity();
-    touch();
-    raw.storageFull(full);
-    isStatusOld = true;
+    core.storageFull(full);
     snapshots.onStorageFull(full);
   }
 
@@ -418,8 +415,8 @@ public final class GroupLoop<R> extends TickWheel.Timer
   }
 
   private long dueTick() {
-    long due = Math.min(Math.min(clock.dueTick(), sleep.dueTick()), hostDueTick());
-    return Math.min(due, replacement.dueTick());
+    long due = Math.min(Math.min(clock.dueTick(), sleep.wakeTick()), hostDueTick());
+    return Math.min(due, replacement.wakeTick());
   }
 
   /** When something is due of which the core knows nothing. */
@@ -427,22 +424,11 @@ public final class GroupLoop<R> extends TickWheel.Timer
     if (clients.needsEachTick() || applier.hasParkedReads()) {
       return host.ticksBefore() + 1;
     }
-    long fetchDue = Math.min(Math.min(snapshots.dueTick(), retries.dueTick()), placement.dueTick());
-    fetchDue = Math.min(fetchDue, repair.dueTick());
-    return Math.min(fetchDue, Math.min(clients.dueTick(), self.dueTick()));
-  }
-
-  private void onTick(long now) {
-    isStatusOld |= self.dueTick() <= now;
-    retries.onTick(now);
-    repair.onTick(now);
-    snapshots.onTick(now);
-    clients.onTick(now, soft);
-    placement.onTick(now);
-    if (applier.hasParkedReads()) {
-      Refusal refusal = Refusals.timedOut(context.options, soft.leader());
-      applies().add(Task.of(() -> applier.expireReads(now, refusal)));
+    long due = GroupPart.NEVER;
+    for (GroupPart part : parts) {
+      due = Math.min(due, part.dueTick());
     }
+    return due;
   }
 
   /** Transfers leadership, if this member leads and another can. */
@@ -452,41 +438,6 @@ public final class GroupLoop<R> extends TickWheel.Timer
     if (isLeader()) {
       placement.handOver("it is shutting down");
     }
-  }
-
-  // ---------------------------------------------------------------- completions
-
-  @Override
-  public void onPersisted(long number) {
-    touch();
-    work.onPersisted(number);
-    raw.onPersisted(number);
-    snapshots.onPersisted(number);
-    isStatusOld = true;
-  }
-
-  /** The state machine has applied everything up to here. */
-  @Override
-  public void onApplied(long index) {
-    touch();
-    raw.onApplied(index);
-    snapshots.onApplied(index);
-    isStatusOld = true;
-  }
-
-  @Override
-  public void onCompactionPersisted(long number) {
-    snapshots.onCompactionPersisted(number);
-  }
-
-  @Override
-  public void onViewed(long index, StateMachine.Snapshot view) {
-    snapshots.onTaken(index, view);
-  }
-
-  @Override
-  public void onRestored(SnapshotMetadata snapshot, long bytes) {
-    snapshots.onRestored(snapshot, bytes);
   }
 
   // ---------------------------------------------------------------- the turn
@@ -499,63 +450,45 @@ public final class GroupLoop<R> extends TickWheel.Timer
   int begin() {
     isActive = false;
     catchUp();
+    core.collect();
     if (!isOut()) {
-      founding.update();
+      for (GroupPart part : parts) {
+        part.beforeInputs();
+      }
     }
     messages.run(MAX_PER_TURN);
-    isStatusOld |= requests.drain(requestHandler, MAX_PER_TURN) > 0;
+    if (requests.drain(requestHandler, MAX_PER_TURN) > 0) {
+      core.invalidateStatus();
+    }
     if (!messages.isEmpty() || !requests.isEmpty()) {
       takePart();
     }
     if (isOut()) {
       return 0;
     }
-    replacement.beforeTick(this);
-    foundingLevel.update();
+    for (GroupPart part : parts) {
+      part.beforeTick();
+    }
     passTime();
     clients.flush();
-    int sent = raw.hasReady() ? takeReady() : send(notices.exchange(List.of(), false));
+    ready = core.takeReady();
+    int sent = work.sendEarly(ready);
     sent += sleep.advance(ready, clients.isIdle() && repair.isIdle());
-    // No later iteration may come to refresh it.
-    isStatusOld |= sleep.isAsleep();
+    if (sleep.isAsleep()) {
+      // No later iteration may come to refresh it.
+      core.invalidateStatus();
+    }
     return sent;
-  }
-
-  private int takeReady() {
-    ready = raw.readyNoCopy();
-    host.peers().ownRun().beforeSending(ready);
-    if (ready.membership() != null) {
-      host.peers().onMembership(id(), ready.membership());
-    }
-    // With a thread of its own, the state machine answers too late for the next iteration.
-    boolean answersNow = context.options.applyOnLoop() && !ready.committed().isEmpty();
-    int sent = send(notices.exchange(ready.messages(), answersNow));
-    if (!notices.isEmpty()) {
-      takePart();
-    }
-    return work.promisesNothing(ready) ? sent + send(ready.messagesAfterPersist()) : sent;
   }
 
   private void passTime() {
     boolean isDropped = !messages.isEmpty() && clock.maybeDropTick();
     if (!isDropped && (clock.isDue() || hostDueTick() <= host.ticks())) {
       clock.tellAll();
-      onTick(host.ticks());
-    }
-  }
-
-  private int send(List<Message> messages) {
-    for (int i = 0; i < messages.size(); i++) {
-      Message message = messages.get(i);
-      if (!(message instanceof Replacement own)) {
-        context.transport.send(id(), message);
-      } else if (host.peers().supportsLevel(own.to(), 1)) {
-        // A replacement does not know its group's level, and a release at level 0 drops the
-        // connection, which all groups share, for a message that it cannot read.
-        replacement.send(this, own);
+      for (GroupPart part : parts) {
+        part.onTick(host.ticks());
       }
     }
-    return messages.size();
   }
 
   /** Carries out the rest: to the log, to the state machine, to whoever waits. */
@@ -566,51 +499,43 @@ public final class GroupLoop<R> extends TickWheel.Timer
       clients.tellEndings();
       return;
     }
-    isStatusOld |= status.snapshotFailures() != snapshots.failures();
-    boolean isStatusDue = now != null || isStatusOld || isStatusAsked;
+    boolean isStatusDue =
+        core.pollStatusChange()
+            || now != null
+            || isStatusAsked
+            || status.snapshotFailures() != snapshots.failures();
     if (isStatusDue) {
-      isStatusOld = false;
       if (isStatusAsked) {
         isStatusAsked = false;
       }
       // Before listeners and futures hear of this turn: they may ask for the status at once.
-      status = Statuses.withSnapshotFailures(raw.status(), snapshots.failures());
-      events.onStatus(status);
-      sleep.onStatus(status);
+      status = Statuses.withSnapshotFailures(core.status(), snapshots.failures());
+      events.logChanges(status);
+      sleep.onStatusEarly(status);
     }
     if (now != null) {
       work.carryOut(now);
       leaderTerm.onCommitted(status, now.committed());
     }
     if (isStatusDue) {
-      onStatus();
+      for (GroupPart part : parts) {
+        part.onStatus(status);
+      }
     }
-    replacement.update(this);
+    for (GroupPart part : parts) {
+      part.afterIteration();
+    }
     clients.tellEndings();
     host.wakeAt(this, dueTick());
   }
 
-  private void onStatus() {
-    // A replacement replays configurations that name its predecessor, which is no removal.
-    if (!raw.isAbstaining() && self.maybeRemove(status, host.ticks())) {
-      // Requests that wait for a leader are refused in the next turn.
-      takePart();
-      context.listener.onRemoved(id(), status.membership());
-    }
-    host.peers().onStatus(status);
-    clients.onStatus(status);
-    placement.onStatus(status);
-    foundingLevel.onStatus(status);
-  }
-
-  @Override
-  public void onSoftState(SoftState state) {
+  private void onSoftState(SoftState state) {
     SoftState before = soft;
     soft = state;
-    firstElection.onSoftState(state);
-    host.peers().onLeader(before.leader(), state.leader());
-    clients.onSoftState(before, state);
-    context.listener.onSoftState(id(), raw.status().hardState().term(), state);
+    for (GroupPart part : parts) {
+      part.onSoftState(before, state);
+    }
+    context.listener.onSoftState(id(), core.status().hardState().term(), state);
   }
 
   // ---------------------------------------------------------------- the end
@@ -635,16 +560,13 @@ public final class GroupLoop<R> extends TickWheel.Timer
     }
     isStopped = true;
     host.wakeNever(this);
-    sleep.stop();
-    firstElection.stop();
-    host.peers().onLeader(soft.leader(), 0);
-    leaderTerm.stop();
-    placement.stop();
     host.delays().stop(health);
     messages.run(Integer.MAX_VALUE);
     requests.drain(requestHandler, Integer.MAX_VALUE);
-    Refusal refusal = clients.stop();
-    snapshots.stop(refusal);
+    for (int i = parts.length - 1; i >= 0; i--) {
+      parts[i].stop();
+    }
+    Refusal refusal = new Refusal(Refusal.Reason.STOPPED, 0);
     applies().add(Task.of(() -> applier.stop(refusal)));
   }
 

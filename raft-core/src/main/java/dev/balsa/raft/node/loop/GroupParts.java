@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
-import dev.balsa.raft.node.reconfig.SelfWatch;
+import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import org.jspecify.annotations.NullMarked;
 
@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record GroupParts<R>(
     GroupHandle group,
-    RawNode raw,
+    GroupCore core,
     GroupApplier<R> applier,
     GroupSnapshots snapshots,
-    SelfWatch self,
+    SelfRemoval self,
     GroupEventLog events) {}

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.MemberId;
@@ -11,50 +12,46 @@ import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.reconfig.GroupReplacement;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.ReadBatch;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.LogWrite;
-import dev.balsa.raft.node.storage.Retries;
 import java.util.List;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out one group's Readys, but for what is sent at once: to the log, to the state machine,
- * to whoever waits.
+ * Carries out one group's Readys: to the peers, to the log, to the state machine, to whoever waits.
  *
  * <p><b>Threads.</b> The loop's alone.
  *
  * @param <R> what applying a command results in
  */
-final class ReadyWork<R> {
-  /** What the group is notified of. */
-  interface Listener extends LogWrite.Listener {
-    /** This member's role or leader has changed. */
-    void onSoftState(SoftState state);
-
-    /** A read has met a corrupt entry. */
-    void checkEntries();
-
-    /** Returns the task that runs {@code restore} unless the snapshot has to be fetched again. */
-    Task verifiedFirst(SnapshotMetadata snapshot, Task restore);
-  }
-
+final class ReadyWork<R> implements LogWrite.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final HostContext context;
   private final GroupHandle group;
-  private final Listener listener;
+  private final GroupCore core;
+  private final PeerDirectory peers;
+  private final GroupReplacement replacement;
+  private final Consumer<SoftState> onSoftState;
   private final GroupClients<R> clients;
   private final GroupSnapshots snapshots;
   private final GroupApplier<R> applier;
+  private final SnapshotInstall install;
   private final ColdReads coldReads;
+  private final CommitNotices notices = new CommitNotices();
 
   /** The latest Ready that went to the log worker, and the latest that is durable. */
   private long handedOver;
@@ -68,24 +65,82 @@ final class ReadyWork<R> {
       HostContext context,
       GroupParts<R> parts,
       GroupClients<R> clients,
-      Retries retries,
-      Listener listener) {
+      SnapshotInstall install,
+      ColdReads coldReads,
+      GroupReplacement replacement,
+      PeerDirectory peers,
+      Consumer<SoftState> onSoftState) {
     this.context = context;
     this.group = parts.group();
-    this.listener = listener;
+    this.core = parts.core();
+    this.peers = peers;
+    this.replacement = replacement;
+    this.onSoftState = onSoftState;
+    this.install = install;
     this.clients = clients;
     this.snapshots = parts.snapshots();
     this.applier = parts.applier();
-    this.coldReads = new ColdReads(context, group, parts.raw(), retries, listener::checkEntries);
+    this.coldReads = coldReads;
+  }
+
+  /**
+   * Sends what may leave at once.
+   *
+   * @param ready null if this iteration has none
+   * @return how many messages were handed to the transport
+   */
+  int sendEarly(Ready ready) {
+    if (ready == null) {
+      return send(notices.exchange(List.of(), false));
+    }
+    peers.ownRun().beforeSending(ready);
+    if (ready.membership() != null) {
+      peers.onMembership(group.id(), ready.membership());
+    }
+    // With a thread of its own, the state machine answers too late for the next iteration.
+    boolean answersNow = context.options.applyOnLoop() && !ready.committed().isEmpty();
+    int sent = send(notices.exchange(ready.messages(), answersNow));
+    if (!notices.isEmpty()) {
+      group.touch();
+    }
+    return promisesNothing(ready) ? sent + send(ready.messagesAfterPersist()) : sent;
+  }
+
+  private int send(List<Message> messages) {
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      if (!(message instanceof Replacement own)) {
+        context.transport.send(group.id(), message);
+      } else if (peers.supportsLevel(own.to(), 1)) {
+        // A replacement does not know its group's level, and a release at level 0 drops the
+        // connection, which all groups share, for a message that it cannot read.
+        replacement.send(own);
+      }
+    }
+    return messages.size();
   }
 
   /** Whether all its messages may leave at once: nothing that they promise is yet to be written. */
-  boolean promisesNothing(Ready ready) {
+  private boolean promisesNothing(Ready ready) {
     return ready.persist().isEmpty() && handedOver == persisted;
   }
 
-  void onPersisted(long number) {
+  @Override
+  public void onPersisted(long number) {
     persisted = Math.max(persisted, number);
+    core.onPersisted(number);
+    snapshots.onPersisted(number);
+  }
+
+  @Override
+  public void onCompactionPersisted(long number) {
+    snapshots.onCompactionPersisted(number);
+  }
+
+  /** The state machine has applied everything up to here. */
+  void onApplied(long index) {
+    core.onApplied(index);
+    snapshots.onApplied(index);
   }
 
   void carryOut(Ready now) {
@@ -101,7 +156,7 @@ final class ReadyWork<R> {
     }
     coldReads.fetch(now.fetches());
     if (now.snapshotFetch() != null) {
-      snapshots.fetch(now.snapshotFetch());
+      install.fetch(now.snapshotFetch());
     }
   }
 
@@ -117,13 +172,13 @@ final class ReadyWork<R> {
     // is still writing.
     handedOver = now.number();
     context.writes.add(
-        new LogWrite(group, listener, now.number(), now.persist(), now.messagesAfterPersist()));
+        new LogWrite(group, this, now.number(), now.persist(), now.messagesAfterPersist()));
     snapshots.onReady(now);
   }
 
   private void tell(Ready now) {
     if (now.softState() != null) {
-      listener.onSoftState(now.softState());
+      onSoftState.accept(now.softState());
     }
     if (now.membership() != null) {
       context.listener.onMembership(group.id(), now.membership());
@@ -162,14 +217,12 @@ final class ReadyWork<R> {
     SnapshotMetadata restore = now.restore();
     if (restore != null) {
       clients.onRestored(restore.index());
-      snapshots.onRestoring(restore);
-      group.applies().add(listener.verifiedFirst(restore, applier.restoring(restore)));
-      context.listener.onSnapshotInstalled(group.id(), restore);
+      install.restore(restore);
     }
     List<Entry> committed = now.committed();
     if (!committed.isEmpty()) {
       context.metrics.entriesCommitted.add(committed.size());
-      snapshots.onCommitted(committed);
+      snapshots.trimmer().onCommitted(committed);
       Proposal<R>[] awaited = clients.onCommitted(committed);
       group.applies().add(applier.applying(committed, awaited));
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.peers;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
@@ -13,7 +12,9 @@ import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.GroupTask;
 import dev.balsa.raft.node.context.HostContext;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
 @NullMarked
-public final class GroupSleep {
+public final class GroupSleep implements GroupPart {
   /** The clock of the group's core. */
   public interface Clock {
     void pause();
@@ -47,17 +49,16 @@ public final class GroupSleep {
     void resume(long since);
   }
 
-  private static final long NEVER = Long.MAX_VALUE;
-
   /** For how many election timeouts a leader makes no offer after its followers declined. */
   private static final int BACKOFF_TIMEOUTS = 4;
 
   private final HostContext context;
   private final NodeOptions options;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Clock clock;
   private final HostLinks links;
+  private final Predicate<Message> isProbeAnswer;
   private final boolean isEnabled;
 
   /** A leader watches all other members, a follower its leader. */
@@ -84,14 +85,20 @@ public final class GroupSleep {
   private @Nullable Sleep offer;
 
   public GroupSleep(
-      HostContext context, GroupHandle group, RawNode raw, Clock clock, HostLinks links) {
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      Clock clock,
+      HostLinks links,
+      Predicate<Message> isProbeAnswer) {
+    this.isProbeAnswer = isProbeAnswer;
     this.context = context;
     this.options = context.options;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.clock = clock;
     this.links = links;
-    this.known = raw.status();
+    this.known = core.status();
     // Without PreVote and CheckQuorum a follower that wakes alone would depose a healthy leader.
     this.isEnabled =
         options.sleepAfterTicks() > 0
@@ -109,7 +116,7 @@ public final class GroupSleep {
   }
 
   /** When {@link #advance} must be called even if nothing happens. */
-  public long dueTick() {
+  public long wakeTick() {
     return askAt;
   }
 
@@ -149,11 +156,20 @@ public final class GroupSleep {
     group.touch();
   }
 
-  /** A peer has sent this, and the core has not seen it yet. */
-  public void onMessage(Message message) {
+  @Override
+  public boolean intercept(Message message) {
     if (message instanceof Sleep sleep) {
       onSleep(sleep);
-    } else if (message.from() == known.leader()) {
+      return true;
+    }
+    if (!isProbeAnswer.test(message)) {
+      onPeerActive(message);
+    }
+    return false;
+  }
+
+  private void onPeerActive(Message message) {
+    if (message.from() == known.leader()) {
       onLeaderHeard();
     } else if (message instanceof ReadIndex) {
       // It may be a LeaderLink's probe, which would keep one group awake for ever.
@@ -203,7 +219,7 @@ public final class GroupSleep {
   }
 
   /** Revokes the sleep if the term, the leader or the configuration has changed. */
-  public void onStatus(Status status) {
+  public void onStatusEarly(Status status) {
     boolean isChanged =
         status.leader() != known.leader()
             || status.hardState().term() != known.hardState().term()
@@ -216,6 +232,7 @@ public final class GroupSleep {
   }
 
   /** The group has stopped or failed. Does not call the core. */
+  @Override
   public void stop() {
     revoke();
     if (isAsleep) {
@@ -283,7 +300,7 @@ public final class GroupSleep {
   }
 
   private boolean maybeAccept(Sleep offered) {
-    Status status = raw.status();
+    Status status = core.status();
     if (!isSettled(status) || !status.membership().contains(offered.from())) {
       return false;
     }
@@ -297,7 +314,7 @@ public final class GroupSleep {
   }
 
   private int advanceLeader(@Nullable Ready ready) {
-    Status status = raw.status();
+    Status status = core.status();
     List<Long> followers = isSettled(status) ? caughtUpFollowers(status) : null;
     if (followers == null) {
       wake();
@@ -351,7 +368,7 @@ public final class GroupSleep {
         && status.durableIndex() == last
         && status.transferee() == 0
         && !status.storageFull()
-        && !raw.isRestoring()
+        && !core.isRestoring()
         && membership.isBound()
         && !membership.isJoint();
   }

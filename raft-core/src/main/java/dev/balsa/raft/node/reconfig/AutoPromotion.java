@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.sched.RequestGate;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class AutoPromotion {
-  private final RawNode raw;
+  private final GroupCore core;
   private final NodeOptions options;
   private Membership membership = Membership.NONE;
   private List<Long> learners = List.of();
@@ -35,8 +35,8 @@ final class AutoPromotion {
   private long nextCheck;
   private @Nullable MembershipRequest last;
 
-  AutoPromotion(RawNode raw, NodeOptions options) {
-    this.raw = raw;
+  AutoPromotion(GroupCore core, NodeOptions options) {
+    this.core = core;
     this.options = options;
   }
 
@@ -70,7 +70,7 @@ final class AutoPromotion {
     nextCheck = now + options.heartbeatTicks();
     for (long id : learners) {
       MembershipChange change = MembershipChange.none().promote(id).expecting(membership.id());
-      if (!isBusy && raw.isCaughtUp(id) && raw.checkMembership(change) == null) {
+      if (!isBusy && core.isCaughtUp(id) && core.checkMembership(change) == null) {
         RequestGate gate = new RequestGate(1, 0);
         gate.maybeEnter(0);
         last =
@@ -92,7 +92,7 @@ final class AutoPromotion {
     if (last == null || last.entry == null) {
       return false;
     }
-    Status status = raw.status();
+    Status status = core.status();
     return status.role() == RoleType.LEADER
         && status.hardState().term() == last.entry.term()
         && status.hardState().commit() < last.entry.index();

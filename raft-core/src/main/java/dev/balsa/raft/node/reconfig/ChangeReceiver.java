@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.ChangeMembership;
 import dev.balsa.raft.message.ChangeMembershipResponse;
 import dev.balsa.raft.message.Route;
@@ -15,6 +14,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
@@ -43,7 +43,7 @@ final class ChangeReceiver {
   static final int MAX_SENDERS = 1_024;
 
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupHandle group;
   private final Consumer<MembershipRequest> changeHere;
 
@@ -59,14 +59,14 @@ final class ChangeReceiver {
   ChangeReceiver(
       CheckedRequest.Scope scope, GroupHandle group, Consumer<MembershipRequest> changeHere) {
     this.context = scope.context();
-    this.raw = scope.raw();
+    this.core = scope.core();
     this.group = group;
     this.changeHere = changeHere;
-    this.termAtStart = raw.status().hardState().term();
+    this.termAtStart = core.status().hardState().term();
   }
 
   void onRequest(ChangeMembership message) {
-    Status status = raw.status();
+    Status status = core.status();
     if (!message.route().to().matches(status.self())
         || message.term() > status.hardState().term()) {
       return;
@@ -154,7 +154,7 @@ final class ChangeReceiver {
       @Nullable Membership membership,
       @Nullable Refusal refusal,
       @Nullable String unknown) {
-    Route back = Route.of(raw.status(), message.route().from());
+    Route back = Route.of(core.status(), message.route().from());
     return new ChangeMembershipResponse(
         back, message.term(), message.request(), membership, refusal, unknown);
   }

@@ -79,7 +79,7 @@ final class ChangeSender {
   /** To be called with each tick. */
   void advance(long now) {
     if (sent == null) {
-      maybeStart(scope.raw().status(), now);
+      maybeStart(scope.core().status(), now);
     } else if (now >= request.deadline) {
       endUnknown(
           "member "
@@ -159,7 +159,7 @@ final class ChangeSender {
 
   private void send(ChangeMembership message, long now) {
     repeatAt = now + Math.max(1, Math.min(context.options.electionTicks() / 2, timeoutTicks / 4));
-    context.transport.send(scope.raw().status().group(), message);
+    context.transport.send(scope.core().status().group(), message);
     context.transport.flush();
   }
 

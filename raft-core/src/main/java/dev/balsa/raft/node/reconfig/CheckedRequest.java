@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.request.Endings;
@@ -26,14 +26,14 @@ public abstract class CheckedRequest {
   public record Scope(
       HostContext context,
       PeerReports reports,
-      RawNode raw,
+      GroupCore core,
       Endings<?> endings,
       PendingMemberships appended,
       Runnable heartbeat) {}
 
   final HostContext context;
   final PeerReports reports;
-  final RawNode raw;
+  final GroupCore core;
   final MembershipRequest request;
   private final Scope scope;
   private final long term;
@@ -50,9 +50,9 @@ public abstract class CheckedRequest {
     this.scope = scope;
     this.context = scope.context;
     this.reports = scope.reports;
-    this.raw = scope.raw;
+    this.core = scope.core;
     this.request = request;
-    this.term = raw.status().hardState().term();
+    this.term = core.status().hardState().term();
     this.answersDue = Math.min(request.deadline, now + context.options.electionTicks());
   }
 
@@ -60,7 +60,7 @@ public abstract class CheckedRequest {
   abstract void advance(Status status, long now);
 
   final void advance(long now) {
-    Status status = raw.status();
+    Status status = core.status();
     if (status.role() == RoleType.LEADER && status.hardState().term() == term) {
       advance(status, now);
       if (!isDone && !hasAsked) {

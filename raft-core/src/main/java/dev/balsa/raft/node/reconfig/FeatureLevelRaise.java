@@ -36,7 +36,7 @@ final class FeatureLevelRaise extends CheckedRequest {
     }
     List<String> obstacles = obstacles(current, reachable(status));
     if (obstacles.isEmpty()) {
-      ProposeResult result = raw.raiseFeatureLevel(level);
+      ProposeResult result = core.raiseFeatureLevel(level);
       if (result.isAccepted() || !isTransient(result.refusal()) || now >= request.deadline) {
         finish(result);
       }

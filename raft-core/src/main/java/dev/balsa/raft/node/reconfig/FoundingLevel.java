@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.peers.PeerReports;
@@ -19,22 +20,22 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
-public final class FoundingLevel {
+public final class FoundingLevel implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final String LEVEL_ONE_ADDS =
       "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, and log compaction for durable state machines";
 
   private final HostContext context;
   private final PeerReports reports;
-  private final RawNode raw;
+  private final GroupCore core;
   private boolean isFounding;
   private int level;
 
   public FoundingLevel(
-      HostContext context, PeerReports reports, RawNode raw, Status atStart, boolean isDurable) {
+      HostContext context, PeerReports reports, GroupCore core, Status atStart, boolean isDurable) {
     this.reports = reports;
     this.context = context;
-    this.raw = raw;
+    this.core = core;
     Membership first = atStart.membership();
     // A log with entries, or one of a joining member, may belong to a cluster that is being
     // upgraded. That one keeps its level, so that it can be rolled back. A durable state machine
@@ -48,21 +49,23 @@ public final class FoundingLevel {
         !first.members().isEmpty() && (isNew || isDurable || !first.founding().isNone());
   }
 
-  /** To be called in each iteration before the core's tick, at which it binds incarnations. */
-  public void update() {
+  /** The core binds incarnations at its tick. */
+  @Override
+  public void beforeTick() {
     if (!isFounding) {
       return;
     }
-    Membership membership = raw.status().membership();
+    Membership membership = core.status().membership();
     isFounding = !membership.isBound();
     int shared = isFounding ? sharedLevel(membership) : 0;
     if (shared != level) {
       level = shared;
-      raw.setFoundingFeatureLevel(level);
+      core.setFoundingFeatureLevel(level);
     }
   }
 
   /** Logs once for the host that a group has settled below the newest level. */
+  @Override
   public void onStatus(Status status) {
     if (isBehind(status) && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -25,23 +26,23 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The one that starts the group, then the loop's alone.
  */
 @NullMarked
-public final class GroupFounding {
+public final class GroupFounding implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final HostContext context;
   private final PeerDirectory peers;
-  private final RawNode raw;
+  private final GroupCore core;
   private FirstElection rule = FirstElection.MAJORITY;
   private boolean isFounded;
 
   /** The founders that have shown an empty log since all have been reachable. */
   private final Set<Long> empty = new TreeSet<>();
 
-  public GroupFounding(HostContext context, PeerDirectory peers, RawNode raw, long group) {
+  public GroupFounding(HostContext context, PeerDirectory peers, GroupCore core, long group) {
     this.context = context;
     this.peers = peers;
-    this.raw = raw;
-    raw.setFoundingId(draw(context.identity, group));
+    this.core = core;
+    core.setFoundingId(draw(context.identity, group));
   }
 
   /** The incarnation and the boot mark are random, and a simulation replays them. */
@@ -57,12 +58,12 @@ public final class GroupFounding {
     return id == 0 ? 1 : id;
   }
 
-  /** To be called in each iteration, before the core receives messages and ticks. */
-  public void update() {
+  @Override
+  public void beforeInputs() {
     if (isFounded || !(context.requiresAllFounders || context.directory.state().wasRefused())) {
       return;
     }
-    Status status = raw.status();
+    Status status = core.status();
     long configuration = status.membership().id().index();
     isFounded = configuration > 0 && configuration <= status.hardState().commit();
     FirstElection next = isFounded ? rule : ruleFor(status);
@@ -76,28 +77,29 @@ public final class GroupFounding {
       }
       rule = next;
       empty.clear();
-      raw.setFirstElection(next);
+      core.setFirstElection(next);
     }
   }
 
   /**
-   * Whether the core may see this message. A refused directory supports a first leader only after
-   * every founder has shown an empty log. Being accepted shows less: a host accepts any directory
-   * until it has started the group, and the candidate may settle for a majority.
+   * A refused directory supports a first leader only after every founder has shown an empty log.
+   * Being accepted shows less: a host accepts any directory until it has started the group, and the
+   * candidate may settle for a majority.
    */
-  public boolean admits(Message message) {
+  @Override
+  public boolean intercept(Message message) {
     if (isFounded || !isRefused() || !message.route().founding().isNone()) {
-      return true;
+      return false;
     }
     if (message instanceof RequestVoteResponse answer && answer.commit().index() == 0) {
       empty.add(answer.from());
     } else if (message instanceof RequestVote request && request.lastLog().index() == 0) {
       empty.add(request.from());
-      Status status = raw.status();
+      Status status = core.status();
       return status.membership().members().stream()
-          .allMatch(each -> each.id() == status.self().id() || empty.contains(each.id()));
+          .anyMatch(each -> each.id() != status.self().id() && !empty.contains(each.id()));
     }
-    return true;
+    return false;
   }
 
   private boolean isRefused() {

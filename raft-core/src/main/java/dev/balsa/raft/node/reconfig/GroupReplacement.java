@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
@@ -16,7 +15,9 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Kind;
 import dev.balsa.raft.node.RepairStatus.Phase;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
@@ -32,14 +33,13 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The one that starts the group, then the loop's alone. Times are in ticks.
  */
 @NullMarked
-public final class GroupReplacement {
+public final class GroupReplacement implements GroupPart {
   /** After how many election timeouts without progress the repair is reported as blocked. */
   private static final int PATIENCE = 5;
 
-  private static final long NEVER = Long.MAX_VALUE;
-
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupHandle group;
+  private final GroupCore core;
   private final long id;
   private final MemberId self;
   private final Function<String, @Nullable PeerRefusalException> onLoss;
@@ -76,28 +76,29 @@ public final class GroupReplacement {
    */
   public GroupReplacement(
       HostContext context,
-      RawNode raw,
-      long id,
+      GroupHandle group,
+      GroupCore core,
       RecoveredLog log,
       Function<String, @Nullable PeerRefusalException> onLoss) {
     this.context = context;
-    this.raw = raw;
-    this.id = id;
+    this.core = core;
+    this.group = group;
+    this.id = group.id();
     this.self = context.identity.member();
     this.onLoss = onLoss;
-    raw.enableReplacement();
+    core.enableReplacement();
     boolean wasBound =
         log.snapshot().membership().binds(self)
             || log.configurations().stream()
                 .anyMatch(entry -> MembershipCodec.decode(entry.id(), entry.data()).binds(self));
     isDecided = wasBound || context.directory.state().isReplacement();
-    isRepairing = isFormer() && (!wasBound || awaitsPromotion(raw.status().membership()));
+    isRepairing = isFormer() && (!wasBound || awaitsPromotion(core.status().membership()));
     if (isDecided && !wasBound) {
       Membership first = log.snapshot().membership();
       boolean mayBeNew = !isFormer() && first.id().index() == 0 && first.contains(self.id());
       // Such a founder enters its first term only when it knows that the group is new.
       if (!mayBeNew || log.hardState().term() == 0) {
-        raw.startAsReplacement(mayBeNew);
+        core.startAsReplacement(mayBeNew);
         isUnsure = mayBeNew;
       }
     }
@@ -112,16 +113,16 @@ public final class GroupReplacement {
   }
 
   /** Gives the core a peer's message. */
-  public void step(GroupHandle group, Message message) {
+  public void step(Message message) {
     isDecided &= !showsGroupIsNotNew(message);
-    maybeBegin(group);
+    maybeBegin();
     if (isStopping) {
       return;
     }
-    if (raw.isAbstaining() && !raw.hasLostEntries()) {
-      observe(group, message);
+    if (core.isAbstaining() && !core.hasLostEntries()) {
+      observe(message);
     }
-    raw.stepNoCopy(message);
+    core.step(message);
   }
 
   /**
@@ -131,17 +132,17 @@ public final class GroupReplacement {
   private boolean showsGroupIsNotNew(Message message) {
     return !message.route().to().matches(self)
         && message.route().isFounded()
-        && !raw.isAbstaining()
-        && raw.status().last().index() == 0;
+        && !core.isAbstaining()
+        && core.status().last().index() == 0;
   }
 
   /** Sends a message of the core. */
-  public void send(GroupHandle group, Replacement message) {
+  public void send(Replacement message) {
     if (message.kind() != Replacement.Kind.LOST_ENTRIES) {
       context.transport.send(id, message);
       return;
     }
-    maybeStop(group);
+    maybeStop();
     // After the finding is stored: the leader then forgets what this member acknowledged, and
     // could not reveal the loss again after a crash.
     context.fetches.add(
@@ -152,7 +153,7 @@ public final class GroupReplacement {
             }));
   }
 
-  private void observe(GroupHandle group, Message message) {
+  private void observe(Message message) {
     boolean isFromLeader = message instanceof Heartbeat || message instanceof AppendEntries;
     if (isFromLeader) {
       leader = message.from();
@@ -164,14 +165,14 @@ public final class GroupReplacement {
     if (isUnsure && hasHistory) {
       isUnsure = false;
       isLate = true;
-      storeAsFormer(group);
+      storeAsFormer();
     }
   }
 
   /**
    * Until that is durable the core enters no term, which a restart would take for a new group's.
    */
-  private void storeAsFormer(GroupHandle group) {
+  private void storeAsFormer() {
     context.directory.willReplace(id);
     context.snapshots.add(
         Task.of(
@@ -182,12 +183,12 @@ public final class GroupReplacement {
                     () -> {
                       group.touch();
                       storeFailure = null;
-                      if (raw.isAbstaining() && !raw.hasLostEntries()) {
-                        raw.startAsReplacement(false);
+                      if (core.isAbstaining() && !core.hasLostEntries()) {
+                        core.startAsReplacement(false);
                       }
                     });
               } catch (IOException e) {
-                group.post(() -> retryLater(group, e));
+                group.post(() -> retryLater(e));
               }
             }));
   }
@@ -195,7 +196,7 @@ public final class GroupReplacement {
   /**
    * A full disk must not stop the group. It keeps abstaining, and a peer's next message retries.
    */
-  private void retryLater(GroupHandle group, IOException failure) {
+  private void retryLater(IOException failure) {
     group.touch();
     storeFailure = failure;
     isLate = false;
@@ -203,42 +204,41 @@ public final class GroupReplacement {
   }
 
   /** A peer may reveal at any time that the directory was emptied. */
-  private void maybeBegin(GroupHandle group) {
+  private void maybeBegin() {
     if (!isWithdrawn && context.directory.hasFinding()) {
       isWithdrawn = true;
       isStopping = true;
       isDecided = true;
-      raw.withdraw();
+      core.withdraw();
     }
     if (isDecided || !context.directory.state().isReplacement()) {
       return;
     }
     isDecided = true;
-    Status status = raw.status();
+    Status status = core.status();
     if (status.last().index() == 0) {
-      raw.startAsReplacement(false);
+      core.startAsReplacement(false);
       isRepairing = true;
       // This core would enter a term at its leader's next message, so none is taken until then.
       context.directory.willReplace(id);
       context.directory.suspendFor(() -> context.directory.replaceOrAbstain(List.of(id)));
     } else if (isFormer()) {
       stopFor(
-          group,
           "this directory was emptied, and group " + id + " took entries before that was known");
-      raw.startAsReplacement(false);
+      core.startAsReplacement(false);
     }
   }
 
-  /** To be called in each iteration, before the core's tick. */
-  public void beforeTick(GroupHandle group) {
-    maybeBegin(group);
+  @Override
+  public void beforeTick() {
+    maybeBegin();
   }
 
   /**
    * With a finding stored the host takes no message. Without repair it stops a little later, so
    * that the leader gets the report, and a peer's refusal, which says more, can arrive.
    */
-  private void stopFor(GroupHandle group, String finding) {
+  private void stopFor(String finding) {
     isStopping = true;
     context.directory.suspendFor(
         () -> {
@@ -253,32 +253,31 @@ public final class GroupReplacement {
         });
   }
 
-  private void maybeStop(GroupHandle group) {
-    if (!isStopping && raw.hasLostEntries()) {
+  private void maybeStop() {
+    if (!isStopping && core.hasLostEntries()) {
       stopFor(
-          group,
           "this directory is an older copy, or its disk has lost writes: group "
               + id
               + " lacks entries that it acknowledged, or has replaced this incarnation");
     }
   }
 
-  /** When {@link #update} must be called even if nothing happens. */
-  public long dueTick() {
+  /** When {@link #afterIteration} must be called even if nothing happens. */
+  public long wakeTick() {
     return stopsAt;
   }
 
-  /** To be called at the end of each iteration. */
-  public void update(GroupHandle group) {
-    maybeStop(group);
+  @Override
+  public void afterIteration() {
+    maybeStop();
     if (isStopping) {
       if (loss != null && group.ticks() >= stopsAt) {
         context.state.fail("its data directory is out of date", loss);
       }
       return;
     }
-    isUnsure &= raw.isAbstaining();
-    isLate &= raw.isAbstaining();
+    isUnsure &= core.isAbstaining();
+    isLate &= core.isAbstaining();
     if (!isRepairing && !isUnsure && !isLate) {
       if (blockedAt != NEVER) {
         blockedAt = NEVER;
@@ -289,8 +288,8 @@ public final class GroupReplacement {
     long now = group.ticks();
     long patience = (long) PATIENCE * context.options.electionTicks();
     blockedAt = Math.min(blockedAt, now + patience);
-    Status status = raw.status();
-    if (!raw.isAbstaining() && !awaitsPromotion(status.membership())) {
+    Status status = core.status();
+    if (!core.isAbstaining() && !awaitsPromotion(status.membership())) {
       isRepairing = false;
       blockedAt = NEVER;
       context.repairs.finish(id, Kind.STATE, "incarnation " + self + " has replaced the lost one");

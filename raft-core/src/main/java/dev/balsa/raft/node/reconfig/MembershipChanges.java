@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.ChangeMembership;
 import dev.balsa.raft.message.ChangeMembershipResponse;
@@ -17,6 +16,7 @@ import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.MembershipRequest;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 public final class MembershipChanges {
   private final CheckedRequest.Scope scope;
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupHandle group;
 
   /** Learners that a failed change has removed again, and that have not been members since. */
@@ -56,10 +56,10 @@ public final class MembershipChanges {
   public MembershipChanges(CheckedRequest.Scope scope, GroupHandle group) {
     this.scope = scope;
     this.context = scope.context();
-    this.raw = scope.raw();
+    this.core = scope.core();
     this.group = group;
     this.receiver = new ChangeReceiver(scope, group, this::changeHere);
-    this.promotion = new AutoPromotion(raw, context.options);
+    this.promotion = new AutoPromotion(core, context.options);
   }
 
   public boolean isIdle() {
@@ -108,7 +108,7 @@ public final class MembershipChanges {
       case CHANGE, FORWARD -> change(request, request.change);
       case FORCE -> force(request, request.change);
       case LEAVE_JOINT ->
-          scope.appended().onAnswer(request, raw.leaveJoint(request.change.expected()));
+          scope.appended().onAnswer(request, core.leaveJoint(request.change.expected()));
       case RAISE_FEATURE_LEVEL -> raiseFeatureLevel(request);
     }
   }
@@ -133,7 +133,7 @@ public final class MembershipChanges {
   }
 
   private void change(MembershipRequest request, MembershipChange asked) {
-    Membership membership = raw.status().membership();
+    Membership membership = core.status().membership();
     MembershipChange change = AutoPromotion.withoutDone(asked, membership);
     Refusal refusal = current == null ? problemOf(change) : busy();
     if (refusal == null) {
@@ -152,16 +152,16 @@ public final class MembershipChanges {
   private void force(MembershipRequest request, MembershipChange change) {
     Refusal refusal = problemOf(change);
     if (refusal == null) {
-      scope.appended().onAnswer(request, raw.proposeMembership(change));
+      scope.appended().onAnswer(request, core.proposeMembership(change));
       cancel(
-          new Refusal(Reason.CHANGE_PENDING, raw.status().leader(), "another change was forced"));
+          new Refusal(Reason.CHANGE_PENDING, core.status().leader(), "another change was forced"));
     } else {
       refuse(request, refusal);
     }
   }
 
   private void raiseFeatureLevel(MembershipRequest request) {
-    Status status = raw.status();
+    Status status = core.status();
     if (status.role() != RoleType.LEADER) {
       Reason reason = status.leader() == 0 ? Reason.NO_LEADER : Reason.NOT_LEADER;
       refuse(request, new Refusal(reason, status.leader()));
@@ -175,11 +175,11 @@ public final class MembershipChanges {
   /** The user did not remove these members, and may repeat the failed call as it was. */
   private MembershipChange withKnownIncarnations(MembershipChange change) {
     rolledBack.removeIf(
-        id -> raw.formerIncarnation(id) == 0 || raw.status().membership().contains(id));
+        id -> core.formerIncarnation(id) == 0 || core.status().membership().contains(id));
     List<MembershipChange.Step> steps = new ArrayList<>();
     for (MembershipChange.Step step : change.steps()) {
       Member member = ChangeEffect.addedBy(step);
-      long former = raw.formerIncarnation(step.id());
+      long former = core.formerIncarnation(step.id());
       if (member == null
           || member.memberId().incarnation() != 0
           || !rolledBack.contains(step.id())
@@ -196,7 +196,7 @@ public final class MembershipChanges {
 
   private Refusal busy() {
     return new Refusal(
-        Reason.CHANGE_PENDING, raw.status().leader(), "another change is in progress");
+        Reason.CHANGE_PENDING, core.status().leader(), "another change is in progress");
   }
 
   private void refuse(MembershipRequest request, Refusal refusal) {
@@ -205,11 +205,11 @@ public final class MembershipChanges {
 
   /** What rules this change out whoever is reachable, or null. */
   private @Nullable Refusal problemOf(MembershipChange change) {
-    Refusal refusal = raw.checkMembership(change);
+    Refusal refusal = core.checkMembership(change);
     if (refusal != null) {
       return refusal;
     }
-    Membership membership = raw.status().membership();
+    Membership membership = core.status().membership();
     String problem = Addresses.conflictOf(change, membership, context.transport);
     for (MembershipChange.Step step : change.steps()) {
       int supported = scope.reports().featureLevel(step.id());
@@ -229,7 +229,7 @@ public final class MembershipChanges {
     }
     return problem == null
         ? null
-        : new Refusal(Reason.INVALID_CHANGE, raw.status().leader(), problem);
+        : new Refusal(Reason.INVALID_CHANGE, core.status().leader(), problem);
   }
 
   public void onMessage(Message message) {

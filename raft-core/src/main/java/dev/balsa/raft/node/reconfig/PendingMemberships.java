@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Membership;
@@ -9,6 +8,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.Endings;
 import dev.balsa.raft.node.request.MembershipRequest;
@@ -28,13 +28,13 @@ import java.util.function.Predicate;
  */
 public final class PendingMemberships {
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Endings<?> endings;
   private final List<MembershipRequest> waiting = new ArrayList<>();
 
-  public PendingMemberships(HostContext context, RawNode raw, Endings<?> endings) {
+  public PendingMemberships(HostContext context, GroupCore core, Endings<?> endings) {
     this.context = context;
-    this.raw = raw;
+    this.core = core;
     this.endings = endings;
   }
 
@@ -82,7 +82,7 @@ public final class PendingMemberships {
   private boolean isSettled(MembershipRequest request, Entry entry) {
     if (entry.term() > request.entry.term() && entry.index() <= request.entry.index()) {
       // The terms of a log never fall, so no log that holds this one holds the request's.
-      Refusal refusal = new Refusal(Refusal.Reason.LEADER_CHANGED, raw.status().leader());
+      Refusal refusal = new Refusal(Refusal.Reason.LEADER_CHANGED, core.status().leader());
       refuse(request, refusal);
       return true;
     }

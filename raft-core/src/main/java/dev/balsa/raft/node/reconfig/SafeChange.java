@@ -83,7 +83,7 @@ public final class SafeChange extends CheckedRequest {
     // The expected configuration has been compared. Until the append, it can only be replaced by
     // one with the same members: this leader binds incarnations, and holds back other changes.
     this.change = change.expecting(null);
-    this.effect = new ChangeEffect(raw.status().membership(), change, context.transport);
+    this.effect = new ChangeEffect(core.status().membership(), change, context.transport);
     this.timeoutTicks = HostSettings.requestTicks(context.options);
     this.catchUpDeadline = now + MAX_CATCH_UP_TIMEOUTS * timeoutTicks;
   }
@@ -103,7 +103,7 @@ public final class SafeChange extends CheckedRequest {
     Set<Long> reachable = reachable(status);
     String obstacle = formerMember();
     if (obstacle == null && (!effect.affectsQuorum() || effect.hasQuorum(reachable))) {
-      ProposeResult result = raw.proposeMembership(change);
+      ProposeResult result = core.proposeMembership(change);
       if (result.isAccepted() || !mayRetry(result, now)) {
         finish(result);
       }
@@ -127,7 +127,7 @@ public final class SafeChange extends CheckedRequest {
   private @Nullable String formerMember() {
     for (MembershipChange.Step step : change.steps()) {
       Member member = ChangeEffect.addedBy(step);
-      long former = raw.formerIncarnation(step.id());
+      long former = core.formerIncarnation(step.id());
       long connected = reports.incarnation(step.id());
       if (member != null
           && member.memberId().incarnation() == 0
@@ -157,7 +157,7 @@ public final class SafeChange extends CheckedRequest {
         rest.add(step);
       }
     }
-    ProposeResult result = raw.proposeMembership(add);
+    ProposeResult result = core.proposeMembership(add);
     if (result.isAccepted()) {
       String ids = ChangeEffect.text(effect.addedVoters());
       log(status, "adds " + ids + " as learners first, because the new quorum depends on them");
@@ -174,14 +174,14 @@ public final class SafeChange extends CheckedRequest {
 
   private void catchUp(Status status, long now) {
     Set<Long> reachable = reachable(status);
-    Refusal refusal = raw.checkMembership(change);
+    Refusal refusal = core.checkMembership(change);
     if (refusal == null && phase == Phase.CATCHING_UP) {
       // Catching up may have taken long, and a voter may have failed meanwhile.
       phase = Phase.CONFIRMING;
       checkAgain(now);
     } else if (refusal == null && effect.hasQuorum(reachable)) {
       request.deadline = now + timeoutTicks;
-      finish(raw.proposeMembership(change));
+      finish(core.proposeMembership(change));
     } else if (refusal == null) {
       if (areAnswersDue(now)) {
         giveUp(status, invalid(effect.describeShortage(reachable)), now);
@@ -245,7 +245,7 @@ public final class SafeChange extends CheckedRequest {
       for (long id : learners.keySet()) {
         remove = remove.remove(id);
       }
-      removal = raw.proposeMembership(remove).first();
+      removal = core.proposeMembership(remove).first();
     }
     Refusal why = Objects.requireNonNull(failure);
     if (removal != null && status.hardState().commit() >= removal.index()) {

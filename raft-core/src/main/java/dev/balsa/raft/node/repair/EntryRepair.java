@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.RepairRequest;
 import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.message.Route;
@@ -12,6 +11,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Kind;
 import dev.balsa.raft.node.RepairStatus.Phase;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
@@ -41,7 +41,7 @@ final class EntryRepair {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupSnapshots snapshots;
   private final LogWorker log;
   private final Patience patience;
@@ -57,18 +57,18 @@ final class EntryRepair {
   EntryRepair(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       GroupSnapshots snapshots,
       LogWorker log) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.snapshots = snapshots;
     this.log = log;
     this.patience = new Patience(context);
     this.corrupt = context.storage.corruptEntries(group.id());
     if (!corrupt.isEmpty()) {
-      raw.setCorruptEntries(corrupt, false);
+      core.setCorruptEntries(corrupt, false);
       patience.restart();
       context.repairs.report(status(Phase.REPAIRING, "", List.of()));
     }
@@ -88,7 +88,7 @@ final class EntryRepair {
     corrupt = marked;
     lacking.clear();
     group.touch();
-    raw.setCorruptEntries(marked, false);
+    core.setCorruptEntries(marked, false);
     if (marked.isEmpty()) {
       patience.stop();
       context.repairs.finish(
@@ -109,9 +109,9 @@ final class EntryRepair {
     if (corrupt.isEmpty()) {
       return;
     }
-    Status status = raw.status();
-    raw.setCorruptEntries(corrupt, patience.isOverdue());
-    offer(raw.cachedEntries(firstCorrupt()));
+    Status status = core.status();
+    core.setCorruptEntries(corrupt, patience.isOverdue());
+    offer(core.cachedEntries(firstCorrupt()));
     List<Long> asked = isWriting ? List.of() : ask(status);
     if (!isWriting) {
       repairLocally(status, asked.isEmpty() || patience.isOverdue());
@@ -163,13 +163,13 @@ final class EntryRepair {
   }
 
   void onResponse(RepairResponse response) {
-    if (corrupt.isEmpty() || !EntryServer.isFromMember(raw.status(), response)) {
+    if (corrupt.isEmpty() || !EntryServer.isFromMember(core.status(), response)) {
       return;
     }
     if (response.entries().isEmpty()) {
       lacking.add(response.from());
       // It may have compacted them.
-      raw.stepNoCopy(response);
+      core.step(response);
     } else {
       offer(response.entries());
     }
@@ -201,7 +201,7 @@ final class EntryRepair {
   }
 
   private void report(Status status, List<Long> asked) {
-    if (raw.firstCorruptIndex() == 0) {
+    if (core.firstCorruptIndex() == 0) {
       if (snapshots.failures() > 0) {
         String why = "; no snapshot can be written to replace what is corrupt";
         context.repairs.report(status(Phase.BLOCKED, why, asked));

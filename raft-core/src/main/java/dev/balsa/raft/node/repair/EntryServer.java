@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RepairRequest;
 import dev.balsa.raft.message.RepairResponse;
@@ -12,6 +11,7 @@ import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 final class EntryServer {
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupSnapshots snapshots;
   private final Runnable afterRead;
 
@@ -45,12 +45,12 @@ final class EntryServer {
   EntryServer(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       GroupSnapshots snapshots,
       Runnable afterRead) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.snapshots = snapshots;
     this.afterRead = afterRead;
   }
@@ -64,7 +64,7 @@ final class EntryServer {
   }
 
   void onRequest(RepairRequest request) {
-    if (isFromMember(raw.status(), request) && serving.add(request.from())) {
+    if (isFromMember(core.status(), request) && serving.add(request.from())) {
       context.fetches.add(
           Task.of(
               () -> {
@@ -108,7 +108,7 @@ final class EntryServer {
   private void answer(RepairRequest request, List<Entry> found) {
     serving.remove(request.from());
     afterRead.run();
-    Status status = raw.status();
+    Status status = core.status();
     SnapshotMetadata snapshot = snapshots.servable();
     Route route = Route.of(status, request.route().from());
     context.transport.send(

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.LogCheck;
@@ -10,6 +9,7 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerGroup;
@@ -29,25 +29,25 @@ import org.jspecify.annotations.Nullable;
 final class FirstLeaderCheck {
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final PeerReports reports;
 
   /** The index to compare; 0 once that is done, or if there is none. */
   private long index;
 
-  FirstLeaderCheck(HostContext context, GroupHandle group, RawNode raw, PeerReports reports) {
+  FirstLeaderCheck(HostContext context, GroupHandle group, GroupCore core, PeerReports reports) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.reports = reports;
-    this.index = raw.status().hardState().commit();
+    this.index = core.status().hardState().commit();
   }
 
   void onMessage(Message message) {
     if (index == 0 || !(message instanceof Heartbeat || message instanceof AppendEntries)) {
       return;
     }
-    Status status = raw.status();
+    Status status = core.status();
     if (message.term() < status.hardState().term()
         || !context.transport.isReachable(message.from())) {
       return;

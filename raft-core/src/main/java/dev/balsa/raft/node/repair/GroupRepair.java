@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RepairRequest;
 import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.model.EntryId;
-import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.PeerReports;
-import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.LogWorker;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
-public final class GroupRepair {
+public final class GroupRepair implements GroupPart {
   private final EntryRepair entries;
   private final SnapshotRepair snapshot;
   private final EntryServer server;
@@ -37,24 +37,26 @@ public final class GroupRepair {
   public GroupRepair(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       GroupSnapshots snapshots,
+      SnapshotInstall install,
       LogWorker log,
       PeerReports reports) {
-    this.firstLeader = new FirstLeaderCheck(context, group, raw, reports);
-    this.entries = new EntryRepair(context, group, raw, snapshots, log);
-    this.snapshot = new SnapshotRepair(context, group, raw, snapshots);
-    this.server = new EntryServer(context, group, raw, snapshots, entries::refresh);
+    this.firstLeader = new FirstLeaderCheck(context, group, core, reports);
+    this.entries = new EntryRepair(context, group, core, snapshots, log);
+    this.snapshot = new SnapshotRepair(context, group, core, snapshots);
+    install.onCorrupt(snapshot::onDiscarded);
+    this.server = new EntryServer(context, group, core, snapshots, entries::refresh);
   }
 
   /** Refuses to start a group that needs a corrupt entry and has no other member. */
-  public static void requireRepairable(HostContext context, long group, RawNode raw)
+  public static void requireRepairable(HostContext context, long group, GroupCore core)
       throws CorruptDataException {
     List<EntryId> corrupt = context.storage.corruptEntries(group);
-    raw.setCorruptEntries(corrupt, false);
-    Status status = raw.status();
+    core.setCorruptEntries(corrupt, false);
+    Status status = core.status();
     // A joiner that has not reached its first configuration knows no peer, but has a leader.
-    if (raw.firstCorruptIndex() != 0
+    if (core.firstCorruptIndex() != 0
         && context.directory.isSoleVoter(status)
         && EntryRepair.peersOf(status).isEmpty()) {
       throw EntryRepair.unrepairable(group, corrupt);
@@ -66,17 +68,19 @@ public final class GroupRepair {
     return dueTick() == Long.MAX_VALUE;
   }
 
+  @Override
   public long dueTick() {
     return Math.min(entries.dueTick(), snapshot.dueTick());
   }
 
+  @Override
   public void onTick(long now) {
     entries.onTick(now);
     snapshot.onTick(now);
   }
 
-  /** Looks at a peer's message before the core does; returns whether that is all it needs. */
-  public boolean onMessage(Message message) {
+  @Override
+  public boolean intercept(Message message) {
     firstLeader.onMessage(message);
     if (message instanceof AppendEntries append) {
       // A leader resends what is not acknowledged, which works at every feature level.
@@ -99,10 +103,5 @@ public final class GroupRepair {
   /** See {@link PeerGroup#checkSnapshot}. */
   public void checkSnapshot(long index, boolean readsAll) {
     snapshot.check(index, readsAll);
-  }
-
-  /** The task that restores this fetched snapshot, or has it fetched again if it is corrupt. */
-  public Task verifiedFirst(SnapshotMetadata fetched, Task restore) {
-    return snapshot.verifiedFirst(fetched, restore);
   }
 }

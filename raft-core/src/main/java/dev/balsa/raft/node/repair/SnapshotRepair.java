@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.repair;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -9,11 +8,13 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.RepairStatus.Kind;
 import dev.balsa.raft.node.RepairStatus.Phase;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotCheck;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.List;
@@ -29,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * one, with or without the repair option. One that started without its state, or whose fetched
  * snapshot is corrupt, gets the leader's through the core.
  *
- * <p><b>Threads.</b> The loop's; the snapshot worker or the apply worker reads the file.
+ * <p><b>Threads.</b> The loop's; the snapshot worker reads the file.
  */
 @NullMarked
 final class SnapshotRepair {
@@ -37,7 +38,7 @@ final class SnapshotRepair {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupSnapshots snapshots;
   private final Patience patience;
 
@@ -53,13 +54,13 @@ final class SnapshotRepair {
   /** What is wrong with the snapshot of a running member; null if nothing is. */
   private @Nullable String problem;
 
-  SnapshotRepair(HostContext context, GroupHandle group, RawNode raw, GroupSnapshots snapshots) {
+  SnapshotRepair(HostContext context, GroupHandle group, GroupCore core, GroupSnapshots snapshots) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.snapshots = snapshots;
     this.patience = new Patience(context);
-    this.isStateLost = context.options.repair() && raw.isRestoring();
+    this.isStateLost = context.options.repair() && core.isRestoring();
     // A durable state machine can start without reading its marker.
     if (isStateLost || (context.options.repair() && snapshots.checkpoints() != null)) {
       patience.restart();
@@ -105,7 +106,7 @@ final class SnapshotRepair {
 
   private void onChecked(long index, @Nullable String found) {
     isChecking = false;
-    long current = raw.status().snapshotIndex();
+    long current = core.status().snapshotIndex();
     // Otherwise a newer one has replaced it, and it was removed as usual.
     if (found != null && index == current) {
       problem = found;
@@ -119,48 +120,12 @@ final class SnapshotRepair {
     }
   }
 
-  /** With repair on, a fetched snapshot that is no longer intact is fetched again, not restored. */
-  Task verifiedFirst(SnapshotMetadata snapshot, Task restore) {
-    if (!context.options.repair()) {
-      return restore;
-    }
-    return new Task() {
-      @Override
-      public void run() {
-        if (group.isOut() || !maybeDiscard(snapshot.id())) {
-          restore.run();
-        }
-      }
-
-      @Override
-      public boolean mayTakeLong() {
-        return true;
-      }
-    };
-  }
-
-  /** Called by the apply worker, before the state machine can have read a part of the file. */
-  private boolean maybeDiscard(EntryId id) {
-    try {
-      SnapshotStore store = context.storage.snapshots();
-      String found = SnapshotCheck.problemOf(store, group.id(), id, true);
-      if (found != null) {
-        store.setAside(group.id(), id);
-        group.post(() -> onDiscarded(id.index(), found));
-      }
-      return found != null;
-    } catch (IOException e) {
-      // The restore fails the group if this fault persists.
-      LOG.warn("group {}: cannot check or set aside the snapshot {}", group.id(), id, e);
-      return false;
-    }
-  }
-
-  private void onDiscarded(long index, String found) {
+  /** A fetched snapshot was corrupt and has been set aside, not restored. */
+  void onDiscarded(long index, String found) {
     // Otherwise a newer one has replaced it, and is restored next.
-    if (!group.isStopped() && raw.status().snapshotIndex() <= index) {
+    if (!group.isStopped() && core.status().snapshotIndex() <= index) {
       group.touch();
-      raw.onStateLost();
+      core.onStateLost();
       isStateLost = true;
       report(Phase.REPAIRING, found + "; fetching it again");
       patience.restart();
@@ -171,8 +136,8 @@ final class SnapshotRepair {
     if (now < patience.dueTick()) {
       return;
     }
-    Status status = raw.status();
-    if (isStateLost && raw.isRestoring()) {
+    Status status = core.status();
+    if (isStateLost && core.isRestoring()) {
       reportLost(status);
       patience.onRound(now, snapshots.isFetching());
     } else if (problem != null && snapshots.isUnusable()) {
@@ -209,7 +174,7 @@ final class SnapshotRepair {
   }
 
   private void report(Phase phase, String description) {
-    IndexRange covered = new IndexRange(1, Math.max(1, raw.status().snapshotIndex()));
+    IndexRange covered = new IndexRange(1, Math.max(1, core.status().snapshotIndex()));
     context.repairs.report(
         RepairStatus.of(group.id(), Kind.SNAPSHOT, phase, description)
             .with(List.of(covered), isStateLost ? List.copyOf(asked) : List.of()));

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.ReadState;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +20,7 @@ import java.util.TreeMap;
  */
 public final class PendingReads {
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Endings<?> endings;
 
   /** Asked at the core, which answers each exactly once, by sequence number. */
@@ -38,9 +38,9 @@ public final class PendingReads {
   /** Held because nobody leads: no tick changes that. */
   private boolean awaitsLeader;
 
-  public PendingReads(HostContext context, RawNode raw, Endings<?> endings) {
+  public PendingReads(HostContext context, GroupCore core, Endings<?> endings) {
     this.context = context;
-    this.raw = raw;
+    this.core = core;
     this.endings = endings;
     this.lastSequence = context.usedSequence.get();
   }
@@ -69,7 +69,7 @@ public final class PendingReads {
       return;
     }
     long sequence = lastSequence + 1;
-    Refusal refusal = raw.readIndex(new RequestId(context.identity.bootEpoch(), sequence));
+    Refusal refusal = core.readIndex(new RequestId(context.identity.bootEpoch(), sequence));
     if (refusal != null) {
       isHeld = true;
       awaitsLeader = refusal.reason() == Refusal.Reason.NO_LEADER;
@@ -87,7 +87,7 @@ public final class PendingReads {
    */
   public boolean probe() {
     lastProbe = new RequestId(context.identity.bootEpoch(), ++lastSequence);
-    return raw.readIndex(lastProbe) == null;
+    return core.readIndex(lastProbe) == null;
   }
 
   /** Whether this is the latest probe. */
@@ -140,7 +140,7 @@ public final class PendingReads {
       return;
     }
     List<Read<?>> late = reads.subList(0, over);
-    Refusal refusal = Refusals.timedOut(context.options, raw.status().leader());
+    Refusal refusal = Refusals.timedOut(context.options, core.status().leader());
     endings.refuse(new ReadBatch(new ArrayList<>(late)), refusal);
     late.clear();
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
@@ -11,6 +10,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ public final class Proposer<R> {
   }
 
   private final HostContext context;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Endings<R> endings;
   private final PendingProposals<R> pending = new PendingProposals<>();
   private final TreeMap<Long, Forwarded<R>> forwarded = new TreeMap<>();
@@ -62,9 +62,9 @@ public final class Proposer<R> {
   /** The highest index that is at the state machine. */
   private long applyingIndex;
 
-  public Proposer(HostContext context, RawNode raw, Endings<R> endings, long applied) {
+  public Proposer(HostContext context, GroupCore core, Endings<R> endings, long applied) {
     this.context = context;
-    this.raw = raw;
+    this.core = core;
     this.endings = endings;
     this.lastSequence = context.usedSequence.get();
     this.applyingIndex = applied;
@@ -129,7 +129,7 @@ public final class Proposer<R> {
    * being forwarded or appended in a later term, because no role changes during a flush.
    */
   private void refuseFencedOut() {
-    Status status = raw.status();
+    Status status = core.status();
     boolean leads = status.role() == RoleType.LEADER;
     hasFenced = false;
     for (int left = waiting.size(); left > 0; left--) {
@@ -150,12 +150,12 @@ public final class Proposer<R> {
     for (Proposal<R> proposal : batch) {
       commands.add(proposal.command);
     }
-    ProposeResult result = raw.proposeNoCopy(commands);
+    ProposeResult result = core.propose(commands);
     if (result.isAccepted() || !isLeaderReachable(result.refusal())) {
       return result;
     }
     RequestId first = new RequestId(context.identity.bootEpoch(), lastSequence + 1);
-    Refusal refusal = raw.forwardNoCopy(first, commands);
+    Refusal refusal = core.forward(first, commands);
     return refusal == null ? null : ProposeResult.refused(refusal);
   }
 
@@ -282,7 +282,7 @@ public final class Proposer<R> {
         entries,
         proposal ->
             endings.refuse(
-                proposal, new Refusal(Refusal.Reason.LEADER_CHANGED, raw.status().leader())),
+                proposal, new Refusal(Refusal.Reason.LEADER_CHANGED, core.status().leader())),
         proposal -> endings.endUnknown(proposal, "the leader named its place twice"));
   }
 
@@ -308,7 +308,7 @@ public final class Proposer<R> {
   public void onTick(long now) {
     isHeld = false;
     while (!waiting.isEmpty() && waiting.peek().deadline <= now) {
-      endings.refuse(waiting.poll(), Refusals.timedOut(context.options, raw.status().leader()));
+      endings.refuse(waiting.poll(), Refusals.timedOut(context.options, core.status().leader()));
     }
     pending.expire(
         now, proposal -> endings.endUnknown(proposal, "not known committed in time" + limit()));

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.context.GroupCore;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,12 +13,12 @@ import java.util.List;
  * <p><b>Threads.</b> The loop's alone.
  */
 public final class Transfers {
-  private final RawNode raw;
+  private final GroupCore core;
   private final Endings<?> endings;
   private final List<Transfer> waiting = new ArrayList<>();
 
-  public Transfers(RawNode raw, Endings<?> endings) {
-    this.raw = raw;
+  public Transfers(GroupCore core, Endings<?> endings) {
+    this.core = core;
     this.endings = endings;
   }
 
@@ -41,7 +41,7 @@ public final class Transfers {
       return;
     }
     boolean leads = role == RoleType.LEADER;
-    if (leads && raw.status().transferee() != 0) {
+    if (leads && core.status().transferee() != 0) {
       return;
     }
     Refusal refusal = new Refusal(Refusal.Reason.TIMED_OUT, leader);

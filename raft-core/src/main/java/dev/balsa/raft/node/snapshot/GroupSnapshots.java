@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
-import dev.balsa.raft.RawNode;
-import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
-import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.durable.DurableMachine;
@@ -20,7 +19,6 @@ import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.node.snapshot.LogRetention.Trailing;
 import dev.balsa.raft.node.snapshot.SnapshotSchedule.Reason;
 import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.node.storage.LogWorker;
@@ -33,16 +31,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One group's snapshots: taken when {@link SnapshotSchedule} says so, fetched when the leader
- * offers one, and removed when none can need them.
+ * Takes one group's snapshots, when {@link SnapshotSchedule} or a caller asks for one.
  *
- * <p>Viewed by the apply worker, written by the snapshot worker, fetched by the transport, and
- * decided here. The store takes one at a time, so a fetch waits for one being written and the other
- * way round.
+ * <p>Viewed by the apply worker, written by the snapshot worker, and decided here. The store takes
+ * one at a time, so a fetch waits for one being written and the other way round.
  *
  * <p><b>Threads.</b> The loop's alone, but for {@link #write}.
  */
-public final class GroupSnapshots {
+public final class GroupSnapshots implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** The longest pause before a failed snapshot is retried, in election timeouts. */
@@ -50,14 +46,16 @@ public final class GroupSnapshots {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final GroupApplier<?> applier;
-  private final SnapshotFetcher fetcher;
+
   private final SnapshotCleaner cleaner;
   private final SnapshotSchedule schedule;
   private final LogBudget budget;
-  private final EntrySizes sizes = new EntrySizes();
-  private final LogRetention retention;
+  private final LogTrimmer trimmer;
+
+  /** Set by {@link SnapshotInstall} before the group runs. */
+  private SnapshotFetcher fetcher;
 
   // All null if the state is in memory.
   private final DurableMachine durable;
@@ -68,11 +66,6 @@ public final class GroupSnapshots {
 
   /** The disk has no room for commands. */
   private boolean isFull;
-
-  private boolean isSpaceLow;
-
-  /** The log was found to retain too much at the start. */
-  private boolean isTrimDue;
 
   private boolean isTaking;
 
@@ -97,15 +90,18 @@ public final class GroupSnapshots {
   private long retryAt = Long.MAX_VALUE;
 
   public GroupSnapshots(
-      HostContext context, GroupHandle group, RawNode raw, GroupApplier<?> applier, LogWorker log) {
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      GroupApplier<?> applier,
+      LogWorker log) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.applier = applier;
     this.durable = applier.durable();
-    this.flusher = durable == null ? null : new Flusher(context, group, raw, durable);
-    this.checkpoints = durable == null ? null : new CheckpointServer(context, group, raw, durable);
-    this.fetcher = new SnapshotFetcher(context, group, raw, durable, () -> isTaking, this::goOn);
+    this.flusher = durable == null ? null : new Flusher(context, group, core, durable);
+    this.checkpoints = durable == null ? null : new CheckpointServer(context, group, core, durable);
     this.cleaner = new SnapshotCleaner(context, group, log);
     this.retryPause =
         new Backoff(
@@ -114,11 +110,20 @@ public final class GroupSnapshots {
                     Integer.MAX_VALUE, (long) MAX_RETRY_PAUSE * context.options.electionTicks()));
     this.budget = log.budget();
     budget.addGroup();
-    Status status = raw.status();
+    Status status = core.status();
     long snapshotBytes = applier.restoredBytes();
-    this.retention = new LogRetention(context.options, budget, sizes);
-    this.isTrimDue = retention.recover(context.storage, status, snapshotBytes);
-    this.schedule = new SnapshotSchedule(context, budget, sizes, status, status.snapshotIndex());
+    this.trimmer =
+        new LogTrimmer(
+            context,
+            group,
+            core,
+            budget,
+            cleaner,
+            snapshotBytes,
+            this::stateBytes,
+            () -> isTaking && failures == 0);
+    this.schedule =
+        new SnapshotSchedule(context, budget, trimmer.sizes(), status, status.snapshotIndex());
     schedule.onSize(snapshotBytes);
   }
 
@@ -127,18 +132,21 @@ public final class GroupSnapshots {
     return checkpoints;
   }
 
+  public LogTrimmer trimmer() {
+    return trimmer;
+  }
+
+  void shareStoreWith(SnapshotFetcher fetcher) {
+    this.fetcher = fetcher;
+  }
+
+  boolean isTaking() {
+    return isTaking;
+  }
+
   /** How many snapshots in a row could not be written. */
   public int failures() {
     return failures;
-  }
-
-  // ---------------------------------------------------------------- taken here
-
-  /** These entries are on their way to the state machine. */
-  public void onCommitted(List<Entry> entries) {
-    for (int i = 0; i < entries.size(); i++) {
-      sizes.add(entries.get(i).bytes());
-    }
   }
 
   public void onApplied(long applied) {
@@ -157,25 +165,23 @@ public final class GroupSnapshots {
   public void onBudgetExceeded() {
     schedule.onBudgetExceeded();
     takeIfDue();
-    if (retention.exceedsShare()) {
-      // It may have been busy once. What it keeps beyond its share goes to those that are now.
-      maybeTrim(Trailing.SHARE);
-    }
+    trimmer.onBudgetExceeded();
   }
 
   /** The disk will be full soon, or no longer. */
   public void onSpaceLow(boolean low) {
-    isSpaceLow = low;
+    trimmer.setSpaceLow(low);
     schedule.onSpaceLow(low);
     takeIfDue();
     if (low && schedule.isAutomatic()) {
-      maybeTrim(Trailing.NONE);
+      trimmer.trim();
     }
   }
 
   /** On a full disk the next one is due at once, for it lets go of the log. */
   public void onStorageFull(boolean full) {
     isFull = full;
+    trimmer.setFull(full);
     schedule.onStorageFull(full);
     if (!full && retryAt != Long.MAX_VALUE) {
       // What failed for lack of space need not wait any longer.
@@ -183,7 +189,7 @@ public final class GroupSnapshots {
     }
     takeIfDue();
     if (full && schedule.isAutomatic()) {
-      maybeTrim(Trailing.NONE);
+      trimmer.trim();
     }
   }
 
@@ -194,9 +200,8 @@ public final class GroupSnapshots {
   public void makeRoom() {
     schedule.onStorageFull(true);
     takeIfDue();
-    Status status = raw.status();
-    if (schedule.isAutomatic() && mayTrim(status)) {
-      trim(status, status.snapshotIndex() + 1);
+    if (schedule.isAutomatic()) {
+      trimmer.trimAll();
     }
   }
 
@@ -223,12 +228,12 @@ public final class GroupSnapshots {
     schedule.onBegun();
     begunNanos = context.clock.nanoTime();
     if (flusher == null) {
-      group.applies().add(Task.of(applier::takeSnapshot));
+      group.applies().add(Task.of(() -> applier.takeSnapshot(this::onTaken)));
     } else {
       flusher.flush(
           applier::reportApplied,
           flushed -> onTaken(flushed.index(), flushed.marker()),
-          cause -> onWriteFailed(raw.status().appliedIndex(), "flushing the database", cause));
+          cause -> onWriteFailed(core.status().appliedIndex(), "flushing the database", cause));
     }
   }
 
@@ -237,28 +242,28 @@ public final class GroupSnapshots {
    * the log would begin with that, and the damage outlive a restart.
    */
   private boolean maybeRefuse() {
-    if (!raw.isRestoring()) {
+    if (!core.isRestoring()) {
       return false;
     }
-    Refusal refusal = new Refusal(Refusal.Reason.RESTORING, raw.status().leader());
+    Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
     endAwaiting(ask -> ask.refuse(refusal));
     return true;
   }
 
   /** The state after {@code index} has been viewed. */
-  public void onTaken(long index, StateMachine.Snapshot view) {
+  private void onTaken(long index, StateMachine.Snapshot view) {
     if (group.isStopped()) {
       return;
     }
-    long latest = raw.status().snapshotIndex();
+    long latest = core.status().snapshotIndex();
     if (maybeRefuse() || (index <= latest && !mayTakeAgain(index))) {
       context.snapshots.add(Task.of(view::release));
       isTaking = false;
-      maybeTrim(trailing());
+      trimmer.trim();
       onTakingEnded(latest);
       return;
     }
-    SnapshotMetadata snapshot = raw.snapshotMetadata(index);
+    SnapshotMetadata snapshot = core.snapshotMetadata(index);
     context.snapshots.add(Task.of(() -> write(snapshot, view, latest)));
   }
 
@@ -296,7 +301,7 @@ public final class GroupSnapshots {
       return;
     }
     if (maybeRefuse()) {
-      onTakingEnded(raw.status().snapshotIndex());
+      onTakingEnded(core.status().snapshotIndex());
       return;
     }
     clearFailures();
@@ -306,23 +311,7 @@ public final class GroupSnapshots {
     if (durable != null) {
       durable.freeReceivedUpTo(snapshot.index());
     }
-    Status status = raw.status();
-    long first = retention.firstIndexToKeep(status, snapshot.index(), stateBytes(), trailing());
-    long droppedBytes = sizes.between(status.firstIndex() - 1, first - 1);
-    if (compact(snapshot, first)) {
-      if (LOG.isInfoEnabled()) {
-        LOG.info(
-            "member {}: group {}: took a snapshot at index {}, term {}, {} bytes ({}); compacted {} entries, {} bytes; the log starts at index {}",
-            member(),
-            group.id(),
-            snapshot.index(),
-            snapshot.id().term(),
-            bytes,
-            reason,
-            first - status.firstIndex(),
-            droppedBytes,
-            first);
-      }
+    if (trimmer.compactTo(snapshot, bytes, reason)) {
       context.metrics.snapshotsTaken.add(1);
       context.listener.onSnapshotTaken(group.id(), snapshot);
     }
@@ -339,49 +328,6 @@ public final class GroupSnapshots {
   /** What a follower has to fetch if the entries that it needs are dropped. */
   private long stateBytes() {
     return Math.max(schedule.snapshotBytes(), checkpoints == null ? 0 : checkpoints.bytes());
-  }
-
-  /** Near a full disk there is no trailing part: it may be all that fills it. */
-  private Trailing trailing() {
-    return isFull || isSpaceLow ? Trailing.NONE : Trailing.ALL;
-  }
-
-  private boolean compact(SnapshotMetadata snapshot, long first) {
-    group.touch();
-    if (!raw.compact(snapshot, first)) {
-      return false;
-    }
-    cleaner.onCompacted();
-    retention.onCompacted(snapshot.index(), first);
-    return true;
-  }
-
-  /** Drops entries below the current snapshot that need not be kept any more. */
-  private void maybeTrim(Trailing trailing) {
-    Status status = raw.status();
-    // One that is being taken drops them anyway, unless it fails again.
-    if (mayTrim(status) && (!isTaking || failures > 0)) {
-      long bytes = stateBytes();
-      trim(status, retention.firstIndexToKeep(status, status.snapshotIndex(), bytes, trailing));
-    }
-  }
-
-  private boolean mayTrim(Status status) {
-    return status.firstIndex() <= status.snapshotIndex() && !raw.isRestoring();
-  }
-
-  private void trim(Status status, long first) {
-    if (first > status.firstIndex()
-        && compact(raw.snapshotMetadata(status.snapshotIndex()), first)
-        && LOG.isInfoEnabled()) {
-      LOG.info(
-          "member {}: group {}: compacted {} entries below the snapshot at index {}; the log starts at index {}",
-          member(),
-          group.id(),
-          first - status.firstIndex(),
-          status.snapshotIndex(),
-          first);
-    }
   }
 
   private void onWriteFailed(long index, String detail, Throwable cause) {
@@ -429,13 +375,15 @@ public final class GroupSnapshots {
   }
 
   /** The store has room for another one. */
-  private void goOn() {
+  void goOn() {
     fetcher.maybeFetch();
     takeIfDue();
   }
 
   /** None will be taken any more. */
-  public void stop(Refusal refusal) {
+  @Override
+  public void stop() {
+    Refusal refusal = new Refusal(Refusal.Reason.STOPPED, 0);
     endAwaiting(ask -> ask.refuse(refusal));
     awaiting = asked;
     awaiting.addAll(cleaner.stop());
@@ -446,7 +394,7 @@ public final class GroupSnapshots {
   /** The stopped group leaves the host, and its budget. */
   public void release() {
     schedule.release();
-    retention.release();
+    trimmer.release();
     budget.removeGroup();
   }
 
@@ -454,10 +402,10 @@ public final class GroupSnapshots {
 
   /** The snapshot that the log begins with, if its file and the state are sound; otherwise null. */
   public SnapshotMetadata servable() {
-    Status status = raw.status();
+    Status status = core.status();
     long index = status.snapshotIndex();
-    boolean isSound = index > 0 && index != unusable && !raw.isRestoring();
-    return isSound && status.appliedIndex() >= index ? raw.snapshotMetadata(index) : null;
+    boolean isSound = index > 0 && index != unusable && !core.isRestoring();
+    return isSound && status.appliedIndex() >= index ? core.snapshotMetadata(index) : null;
   }
 
   /** The file of the snapshot at this index is corrupt or missing. */
@@ -466,7 +414,7 @@ public final class GroupSnapshots {
   }
 
   public boolean isUnusable() {
-    return unusable > 0 && unusable == raw.status().snapshotIndex();
+    return unusable > 0 && unusable == core.status().snapshotIndex();
   }
 
   /** An idle group has no newer state. Below its feature level a marker must not be written. */
@@ -474,7 +422,7 @@ public final class GroupSnapshots {
     return isUnusable()
         && index == unusable
         && (durable == null
-            || raw.snapshotMetadata(index).membership().featureLevel() >= Marker.FEATURE_LEVEL);
+            || core.snapshotMetadata(index).membership().featureLevel() >= Marker.FEATURE_LEVEL);
   }
 
   /** Takes a snapshot unless the store is busy or the last one has just failed. */
@@ -487,7 +435,7 @@ public final class GroupSnapshots {
   /** Drops the entries up to this index, which the current snapshot includes. */
   public void compactPast(long index) {
     if (servable() != null) {
-      trim(raw.status(), index + 1);
+      trimmer.trimTo(index + 1);
     }
   }
 
@@ -495,66 +443,36 @@ public final class GroupSnapshots {
     return fetcher.isFetching();
   }
 
-  // ---------------------------------------------------------------- fetched
-
-  /** The core needs the leader's snapshot. */
-  public void fetch(SnapshotFetch fetch) {
-    fetcher.fetch(fetch);
-  }
-
   /** A fetched snapshot is on its way to the state machine. */
-  public void onRestoring(SnapshotMetadata snapshot) {
-    retention.onRestoring(snapshot.index());
-    if (checkpoints != null) {
-      checkpoints.onRestoring();
-    }
+  void onRestoring(SnapshotMetadata snapshot) {
     clearFailures();
     schedule.onLatest(snapshot.index());
   }
 
-  /** The state machine has restored it. */
-  public void onRestored(SnapshotMetadata snapshot, long bytes) {
+  /** The state machine has restored a snapshot of this size. */
+  void onRestored(long bytes) {
     schedule.onSize(bytes);
-    if (LOG.isInfoEnabled()) {
-      LOG.info(
-          "member {}: group {}: installed the snapshot at index {}, term {}, {} bytes",
-          member(),
-          group.id(),
-          snapshot.index(),
-          snapshot.id().term(),
-          bytes);
-    }
   }
 
-  /** The next tick at which {@link #onTick} has something to do. */
+  @Override
   public long dueTick() {
-    long due = isTrimDue ? 0 : Math.min(retryAt, fetcher.dueTick());
-    return durable == null
-        ? due
-        : Math.min(due, Math.min(flusher.dueTick(), checkpoints.dueTick()));
+    return flusher == null ? retryAt : Math.min(retryAt, flusher.dueTick());
   }
 
+  @Override
   public void onTick(long now) {
-    if (isTrimDue) {
-      isTrimDue = false;
-      maybeTrim(trailing());
-    }
-    fetcher.onTick(now);
-    if (durable != null) {
+    if (flusher != null) {
       flusher.onTick(now);
-      checkpoints.onTick(now);
     }
     if (now >= retryAt) {
       retryAt = Long.MAX_VALUE;
       schedule.retry();
       takeIfDue();
     }
-    if (retryAt == Long.MAX_VALUE && raw.snapshotWantedAt() > 0) {
+    if (retryAt == Long.MAX_VALUE && core.snapshotWantedAt() > 0) {
       maybeTake(Reason.PEER);
     }
   }
-
-  // ---------------------------------------------------------------- removed
 
   /** This Ready is on its way to the log. */
   public void onReady(Ready ready) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.CheckpointFetch;
@@ -32,7 +32,7 @@ final class SnapshotFetcher {
 
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final BooleanSupplier isTaking;
   private final Runnable onEnded;
   private final Backoff pause;
@@ -61,13 +61,13 @@ final class SnapshotFetcher {
   SnapshotFetcher(
       HostContext context,
       GroupHandle group,
-      RawNode raw,
+      GroupCore core,
       @Nullable DurableMachine durable,
       BooleanSupplier isTaking,
       Runnable onEnded) {
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
     this.durable = durable;
     this.isTaking = isTaking;
     this.onEnded = onEnded;
@@ -110,7 +110,7 @@ final class SnapshotFetcher {
     isFetching = true;
     context.metrics.snapshotFetches.add(1);
     // A repair holds on to a fetched snapshot that the log does not refer to yet.
-    long latest = raw.isRestoring() ? Long.MAX_VALUE : raw.status().snapshotIndex();
+    long latest = core.isRestoring() ? Long.MAX_VALUE : core.status().snapshotIndex();
     if (lastFailure == null && LOG.isInfoEnabled()) {
       LOG.info(
           "member {}: group {}: fetching the snapshot at index {}, term {} from member {} ({})",
@@ -148,18 +148,19 @@ final class SnapshotFetcher {
           new Transport.SnapshotRequest(group.id(), fetch.from(), fetch.snapshot().id()), receiver);
     } else {
       // A complete checkpoint that a crash or a leader change kept from the core is reused.
-      long needed = Math.min(latest, Math.max(delivered, raw.status().snapshotIndex()));
-      checkpoint = new CheckpointFetch(context, group, raw, durable, fetch, needed, outcome(fetch));
+      long needed = Math.min(latest, Math.max(delivered, core.status().snapshotIndex()));
+      checkpoint =
+          new CheckpointFetch(context, group, core, durable, fetch, needed, outcome(fetch));
       checkpoint.start(receiver);
     }
   }
 
   private String reason() {
-    if (raw.isRestoring()) {
+    if (core.isRestoring()) {
       String lost = context.options.repair() ? ", or the snapshot is lost" : "";
       return "restoreFromLeader() called" + (durable == null ? lost : ", or the database is lost");
     }
-    return raw.firstCorruptIndex() != 0
+    return core.firstCorruptIndex() != 0
         ? "it replaces corrupt entries"
         : "the leader has compacted entries that this member lacks";
   }
@@ -195,10 +196,10 @@ final class SnapshotFetcher {
     pause.end();
     if (!group.isStopped()) {
       group.touch();
-      if (raw.status().leader() == fetch.from().id()) {
+      if (core.status().leader() == fetch.from().id()) {
         delivered = Math.max(delivered, received.index());
       }
-      raw.onSnapshotReceived(fetch.snapshot().id(), received);
+      core.onSnapshotReceived(fetch.snapshot().id(), received);
       onEnded.run();
     }
   }
@@ -242,7 +243,7 @@ final class SnapshotFetcher {
       SnapshotFetch fetch = failed;
       failed = null;
       if (wanted == null) {
-        raw.onSnapshotFailed(fetch.snapshot().id());
+        core.onSnapshotFailed(fetch.snapshot().id());
       }
       // Else the core has been offered another one meanwhile, and waits for that.
       maybeFetch();

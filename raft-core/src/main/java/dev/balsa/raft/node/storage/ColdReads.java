@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.storage;
 
-import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
@@ -19,17 +19,17 @@ import java.util.List;
 public final class ColdReads {
   private final HostContext context;
   private final GroupHandle group;
-  private final RawNode raw;
+  private final GroupCore core;
   private final Retries retries;
   private final Runnable onCorrupt;
 
   public ColdReads(
-      HostContext context, GroupHandle group, RawNode raw, Retries retries, Runnable onCorrupt) {
+      HostContext context, GroupHandle group, GroupCore core, Retries retries, Runnable onCorrupt) {
     this.onCorrupt = onCorrupt;
     this.retries = retries;
     this.context = context;
     this.group = group;
-    this.raw = raw;
+    this.core = core;
   }
 
   /** The core asks for these. Called by the loop. */
@@ -56,11 +56,11 @@ public final class ColdReads {
 
   private void onRead(FetchRequest request, List<Entry> entries) {
     group.touch();
-    raw.onFetched(request, entries);
+    core.onFetched(request, entries);
   }
 
   private void onFailed(FetchRequest request, int failures, IOException cause) {
-    Status now = raw.status();
+    Status now = core.status();
     boolean isStillThere =
         now.firstIndex() <= request.range().first() && now.last().index() >= request.range().last();
     if (!isStillThere) {

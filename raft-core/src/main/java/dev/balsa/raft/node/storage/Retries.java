@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.storage;
 
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.nio.file.FileSystemException;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><b>Threads.</b> The loop's alone, but for {@link #mayPass}.
  */
-public final class Retries {
+public final class Retries implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** What has failed so often lasts. */
@@ -51,10 +52,12 @@ public final class Retries {
   }
 
   /** The tick at which the next one is due. */
+  @Override
   public long dueTick() {
     return byTick.isEmpty() ? Long.MAX_VALUE : byTick.firstKey();
   }
 
+  @Override
   public void onTick(long now) {
     while (dueTick() <= now) {
       byTick.pollFirstEntry().getValue().forEach(Runnable::run);

@@ -111,7 +111,7 @@ class GroupApplierTest {
       sink.write(Tally.command("a"));
       sink.commit();
     }
-    applier.restoring(snapshot).run();
+    applier.restore(snapshot, bytes -> {});
     assertThat(machine.commands()).containsExactly("a");
     assertThat(read).isCompletedWithValue("3 of 3");
   }

@@ -25,6 +25,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.OutcomeTest;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
@@ -51,7 +52,8 @@ class ProposerTest {
           0,
           this::trace);
   private final Endings<Integer> endings = new Endings<>(context, context.applies);
-  private final Proposer<Integer> proposer = new Proposer<>(context, raw, endings, 0);
+  private final Proposer<Integer> proposer =
+      new Proposer<>(context, new GroupCore(raw), endings, 0);
 
   /** The core breaks when it forwards. */
   private boolean isBroken;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.node.repair;
+package dev.balsa.raft.node.snapshot;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.NewerFormatException;

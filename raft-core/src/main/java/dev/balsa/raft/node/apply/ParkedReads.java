@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.apply;
+
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.SoftState;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.request.Refusals;
+import dev.balsa.raft.node.sched.Task;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Times out the reads that wait on the apply worker for an index.
+ *
+ * <p><b>Threads.</b> The loop's alone.
+ */
+@NullMarked
+public final class ParkedReads implements GroupPart {
+  private final HostContext context;
+  private final GroupHandle group;
+  private final GroupApplier<?> applier;
+  private long leader;
+
+  public ParkedReads(HostContext context, GroupHandle group, GroupApplier<?> applier) {
+    this.context = context;
+    this.group = group;
+    this.applier = applier;
+  }
+
+  @Override
+  public void onSoftState(SoftState before, SoftState now) {
+    leader = now.leader();
+  }
+
+  @Override
+  public void onTick(long now) {
+    if (applier.hasParkedReads()) {
+      Refusal refusal = Refusals.timedOut(context.options, leader);
+      group.applies().add(Task.of(() -> applier.expireReads(now, refusal)));
+    }
+  }
+}

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.context;
+
+import dev.balsa.raft.RawNode;
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.HeartbeatResponse;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.FetchRequest;
+import dev.balsa.raft.model.FirstElection;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.ProposeResult;
+import dev.balsa.raft.model.Ready;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.Status;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The only way into a running group's {@link RawNode}, which documents each method.
+ *
+ * <p>An idle group gets no ticks and takes part in no iteration. So before each input this class
+ * gives the core the ticks that it has missed, and schedules the iteration that will take the
+ * input's Ready. Payloads are never copied.
+ *
+ * <p><b>Threads.</b> The one that starts the group, then the loop's alone.
+ */
+@NullMarked
+public final class GroupCore {
+  private final RawNode raw;
+
+  /** Null until the loop has the group, whose first iteration takes what was input before. */
+  private @Nullable Runnable touch;
+
+  /** Whether the group's iteration has begun, and will still take a Ready. */
+  private boolean isCollecting;
+
+  private boolean isStatusOld;
+
+  /** The caller must not use {@code raw} afterwards. */
+  public GroupCore(RawNode raw) {
+    this.raw = raw;
+  }
+
+  // ---------------------------------------------------------------- for the loop
+
+  /** The loop has the group; {@code touch} is its {@link GroupHandle#touch}. */
+  public void attach(Runnable touch) {
+    this.touch = touch;
+  }
+
+  /** An iteration begins. Inputs until {@link #takeReady} need no further one. */
+  public void collect() {
+    isCollecting = true;
+  }
+
+  /** What the inputs have led to; null if nothing. */
+  public @Nullable Ready takeReady() {
+    isCollecting = false;
+    return raw.hasReady() ? raw.readyNoCopy() : null;
+  }
+
+  public void tick(long nowNanos, int ticks) {
+    raw.tick(nowNanos, ticks);
+  }
+
+  /** Schedules no iteration: it causes no Ready, and reaches all groups of a host at once. */
+  public void setEntryCacheBytes(long maxBytes) {
+    raw.setEntryCacheBytes(maxBytes);
+  }
+
+  /** Has the status published at the end of the group's next iteration, even without a Ready. */
+  public void invalidateStatus() {
+    isStatusOld = true;
+  }
+
+  /** Whether the published status has become out of date since the last call. */
+  public boolean pollStatusChange() {
+    boolean wasOld = isStatusOld;
+    isStatusOld = false;
+    return wasOld;
+  }
+
+  // ---------------------------------------------------------------- inputs
+
+  private RawNode input() {
+    if (!isCollecting && touch != null) {
+      touch.run();
+    }
+    return raw;
+  }
+
+  public void step(Message message) {
+    // Publishing a status for each heartbeat would be most of the cost of an idle group.
+    isStatusOld |= !(message instanceof Heartbeat || message instanceof HeartbeatResponse);
+    input().stepNoCopy(message);
+  }
+
+  public ProposeResult propose(List<byte[]> commands) {
+    return input().proposeNoCopy(commands);
+  }
+
+  public @Nullable Refusal forward(RequestId first, List<byte[]> commands) {
+    return input().forwardNoCopy(first, commands);
+  }
+
+  public @Nullable Refusal readIndex(RequestId request) {
+    return input().readIndex(request);
+  }
+
+  public ProposeResult proposeMembership(MembershipChange change) {
+    return input().proposeMembership(change);
+  }
+
+  public ProposeResult leaveJoint(@Nullable EntryId expected) {
+    return input().leaveJoint(expected);
+  }
+
+  public ProposeResult raiseFeatureLevel(int level) {
+    return input().raiseFeatureLevel(level);
+  }
+
+  public @Nullable Refusal transferLeadership(long target) {
+    return input().transferLeadership(target);
+  }
+
+  public @Nullable Refusal restoreFromLeader() {
+    return input().restoreFromLeader();
+  }
+
+  public void hastenElection() {
+    input().hastenElection();
+  }
+
+  public void unreachable(long peer) {
+    input().unreachable(peer);
+  }
+
+  public void storageFull(boolean full) {
+    isStatusOld = true;
+    input().storageFull(full);
+  }
+
+  public void onPersisted(long number) {
+    isStatusOld = true;
+    input().onPersisted(number);
+  }
+
+  public void onApplied(long index) {
+    isStatusOld = true;
+    input().onApplied(index);
+  }
+
+  public void onFetched(FetchRequest request, List<Entry> entries) {
+    input().onFetched(request, entries);
+  }
+
+  public void onSnapshotReceived(EntryId offered, SnapshotMetadata received) {
+    input().onSnapshotReceived(offered, received);
+  }
+
+  public void onSnapshotFailed(EntryId snapshot) {
+    input().onSnapshotFailed(snapshot);
+  }
+
+  public boolean compact(SnapshotMetadata snapshot, long firstIndex) {
+    return input().compact(snapshot, firstIndex);
+  }
+
+  public void onStateLost() {
+    input().onStateLost();
+  }
+
+  public void setCorruptEntries(List<EntryId> entries, boolean wantsSnapshot) {
+    input().setCorruptEntries(entries, wantsSnapshot);
+  }
+
+  public void enableReplacement() {
+    input().enableReplacement();
+  }
+
+  public void startAsReplacement(boolean mayBeNewGroup) {
+    input().startAsReplacement(mayBeNewGroup);
+  }
+
+  public void withdraw() {
+    input().withdraw();
+  }
+
+  public void setFoundingId(long id) {
+    input().setFoundingId(id);
+  }
+
+  public void setFoundingFeatureLevel(int level) {
+    input().setFoundingFeatureLevel(level);
+  }
+
+  public void setFirstElection(FirstElection rule) {
+    input().setFirstElection(rule);
+  }
+
+  // ---------------------------------------------------------------- queries
+
+  public Status status() {
+    return raw.status();
+  }
+
+  public SnapshotMetadata snapshotMetadata(long index) {
+    return raw.snapshotMetadata(index);
+  }
+
+  public @Nullable Refusal checkMembership(MembershipChange change) {
+    return raw.checkMembership(change);
+  }
+
+  public long formerIncarnation(long id) {
+    return raw.formerIncarnation(id);
+  }
+
+  public boolean isCaughtUp(long peer) {
+    return raw.isCaughtUp(peer);
+  }
+
+  public boolean isRepairing(long peer) {
+    return raw.isRepairing(peer);
+  }
+
+  public boolean isRestoring() {
+    return raw.isRestoring();
+  }
+
+  public boolean isAbstaining() {
+    return raw.isAbstaining();
+  }
+
+  public boolean hasLostEntries() {
+    return raw.hasLostEntries();
+  }
+
+  public boolean isOfOtherFounding(Message message) {
+    return raw.isOfOtherFounding(message);
+  }
+
+  public long snapshotWantedAt() {
+    return raw.snapshotWantedAt();
+  }
+
+  public long firstCorruptIndex() {
+    return raw.firstCorruptIndex();
+  }
+
+  public List<Entry> cachedEntries(List<EntryId> ids) {
+    return raw.cachedEntries(ids);
+  }
+
+  public int ticksUntilDue() {
+    return raw.ticksUntilDue();
+  }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.snapshot;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.SnapshotFetch;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.durable.CheckpointServer;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Installs a leader's snapshot in one group, in four steps: fetch it, verify the stored file,
+ * restore the state machine from it, and notify the listener. Between the first two the core
+ * accepts the snapshot and asks for the restore in a Ready.
+ *
+ * <p><b>Threads.</b> The loop's. The transport fetches; the apply worker verifies and restores.
+ */
+@NullMarked
+public final class SnapshotInstall implements GroupPart {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  private final HostContext context;
+  private final GroupHandle group;
+  private final GroupApplier<?> applier;
+  private final GroupSnapshots snapshots;
+  private final SnapshotFetcher fetcher;
+
+  private BiConsumer<Long, String> onCorrupt = (index, problem) -> {};
+
+  public SnapshotInstall(
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      GroupApplier<?> applier,
+      GroupSnapshots snapshots) {
+    this.context = context;
+    this.group = group;
+    this.applier = applier;
+    this.snapshots = snapshots;
+    this.fetcher =
+        new SnapshotFetcher(
+            context, group, core, applier.durable(), snapshots::isTaking, snapshots::goOn);
+    snapshots.shareStoreWith(fetcher);
+  }
+
+  /** Sets what the loop calls with the index and the problem of a file that fails verification. */
+  public void onCorrupt(BiConsumer<Long, String> handler) {
+    onCorrupt = handler;
+  }
+
+  /** The core needs the leader's snapshot. */
+  public void fetch(SnapshotFetch fetch) {
+    fetcher.fetch(fetch);
+  }
+
+  @Override
+  public long dueTick() {
+    return fetcher.dueTick();
+  }
+
+  @Override
+  public void onTick(long now) {
+    fetcher.onTick(now);
+  }
+
+  /** The core has accepted this fetched snapshot. */
+  public void restore(SnapshotMetadata snapshot) {
+    snapshots.trimmer().onRestoring(snapshot.index());
+    CheckpointServer checkpoints = snapshots.checkpoints();
+    if (checkpoints != null) {
+      checkpoints.onRestoring();
+    }
+    snapshots.onRestoring(snapshot);
+    group
+        .applies()
+        .add(
+            new Task() {
+              @Override
+              public void run() {
+                if (verify(snapshot.id())) {
+                  applier.restore(snapshot, bytes -> onRestored(snapshot, bytes));
+                }
+              }
+
+              @Override
+              public boolean mayTakeLong() {
+                return true;
+              }
+            });
+    context.listener.onSnapshotInstalled(group.id(), snapshot);
+  }
+
+  /**
+   * Returns whether to restore. With repair on, a file that is no longer intact is fetched again;
+   * that must be known before the state machine has read a part of it. Called by the apply worker.
+   */
+  private boolean verify(EntryId id) {
+    if (!context.options.repair() || group.isOut()) {
+      return true;
+    }
+    try {
+      SnapshotStore store = context.storage.snapshots();
+      String problem = SnapshotCheck.problemOf(store, group.id(), id, true);
+      if (problem != null) {
+        store.setAside(group.id(), id);
+        group.post(() -> onCorrupt.accept(id.index(), problem));
+      }
+      return problem == null;
+    } catch (IOException e) {
+      // The restore fails the group if this fault persists.
+      LOG.warn("group {}: cannot check or set aside the snapshot {}", group.id(), id, e);
+      return true;
+    }
+  }
+
+  private void onRestored(SnapshotMetadata snapshot, long bytes) {
+    snapshots.onRestored(bytes);
+    if (LOG.isInfoEnabled()) {
+      LOG.info(
+          "member {}: group {}: installed the snapshot at index {}, term {}, {} bytes",
+          MemberId.text(context.identity.member().id()),
+          group.id(),
+          snapshot.index(),
+          snapshot.id().term(),
+          bytes);
+    }
+  }
+}
