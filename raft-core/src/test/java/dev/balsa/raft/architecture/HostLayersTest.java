@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.architecture;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,6 +14,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
+import dev.balsa.raft.RawNode;
+import dev.balsa.raft.node.context.GroupCore;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
@@ -114,6 +118,42 @@ class HostLayersTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("dev.balsa.raft.service");
+
+  /** An input that bypassed GroupCore would find the core's time behind, and get no iteration. */
+  @ArchTest
+  static final ArchRule onlyGroupCoreUsesARunningRawNode =
+      noClasses()
+          .that()
+          .resideInAPackage(NODE + "..")
+          .and()
+          .haveNameNotMatching(NODE + "\\.(context\\.GroupCore|host\\.(Group|Machine)Start)")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(RawNode.class);
+
+  /** GroupStart and MachineStart use it only until the group runs. */
+  @ArchTest
+  static final ArchRule onlyGroupCoreKeepsARawNode =
+      fields()
+          .that()
+          .haveRawType(RawNode.class)
+          .and()
+          .areDeclaredInClassesThat()
+          .resideInAPackage(NODE + "..")
+          .should()
+          .beDeclaredIn(GroupCore.class)
+          .andShould()
+          .bePrivate();
+
+  @ArchTest
+  static final ArchRule groupCoreDoesNotHandOutItsRawNode =
+      noMethods()
+          .that()
+          .areDeclaredIn(GroupCore.class)
+          .and()
+          .areNotPrivate()
+          .should()
+          .haveRawReturnType(RawNode.class);
 
   @ArchTest
   static final ArchRule requestsDoNotKnowTheirGroup =

@@ -34,6 +34,11 @@ public final class ParkedReads implements GroupPart {
   }
 
   @Override
+  public long dueTick() {
+    return applier.hasParkedReads() ? EACH_TICK : NEVER;
+  }
+
+  @Override
   public void onTick(long now) {
     if (applier.hasParkedReads()) {
       Refusal refusal = Refusals.timedOut(context.options, leader);

@@ -30,6 +30,9 @@ public interface GroupPart {
   /** The due tick of a part that waits for nothing. */
   long NEVER = Long.MAX_VALUE;
 
+  /** The due tick of a part that needs every tick. */
+  long EACH_TICK = -1;
+
   default void beforeInputs() {}
 
   /** Sees a peer's message before the core. Returns true to keep it from the core and all parts. */

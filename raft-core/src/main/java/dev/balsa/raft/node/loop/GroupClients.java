@@ -100,14 +100,12 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
         && checks.isIdle();
   }
 
-  /** Whether something waits that is tried, or looked at, anew with each tick. */
-  boolean needsEachTick() {
-    return proposer.isHeld() || reads.isHeld() || !transfers.isIdle() || !checks.isIdle();
-  }
-
   /** The tick at which somebody's time may be over; never too late, and too early at times. */
   @Override
   public long dueTick() {
+    if (proposer.isHeld() || reads.isHeld() || !transfers.isIdle() || !checks.isIdle()) {
+      return EACH_TICK;
+    }
     return Math.min(checks.dueTick(), isIdle() ? Long.MAX_VALUE : earliestDeadline);
   }
 

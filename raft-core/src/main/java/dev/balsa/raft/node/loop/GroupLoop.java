@@ -74,7 +74,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
   private final GroupRepair repair;
   private final ReadyWork<R> work;
   private final SelfRemoval self;
-  private final GroupReplacement replacement;
+
   private final GroupEventLog events;
   private final GroupAccess access;
   private final LeaderTerm leaderTerm;
@@ -115,7 +115,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
     this.core = core;
     this.applier = applier;
     PeerDirectory peers = host.peers();
-    this.replacement = new GroupReplacement(context, this, core, log, gate::onLoss);
+    GroupReplacement replacement = new GroupReplacement(context, this, core, log, gate::onLoss);
     this.status = core.status();
     this.clock = new GroupClock(context, host, core);
     this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
@@ -352,7 +352,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
         return;
       }
     }
-    replacement.step(message);
+    core.step(message);
     for (GroupPart part : parts) {
       part.onMessage(message);
     }
@@ -415,20 +415,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
   }
 
   private long dueTick() {
-    long due = Math.min(Math.min(clock.dueTick(), sleep.wakeTick()), hostDueTick());
-    return Math.min(due, replacement.wakeTick());
+    return Math.min(clock.dueTick(), partsDueTick());
   }
 
-  /** When something is due of which the core knows nothing. */
-  private long hostDueTick() {
-    if (clients.needsEachTick() || applier.hasParkedReads()) {
-      return host.ticksBefore() + 1;
-    }
+  private long partsDueTick() {
     long due = GroupPart.NEVER;
     for (GroupPart part : parts) {
       due = Math.min(due, part.dueTick());
     }
-    return due;
+    return due == GroupPart.EACH_TICK ? host.ticksBefore() + 1 : due;
   }
 
   /** Transfers leadership, if this member leads and another can. */
@@ -483,7 +478,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
 
   private void passTime() {
     boolean isDropped = !messages.isEmpty() && clock.maybeDropTick();
-    if (!isDropped && (clock.isDue() || hostDueTick() <= host.ticks())) {
+    if (!isDropped && (clock.isDue() || partsDueTick() <= host.ticks())) {
       clock.tellAll();
       for (GroupPart part : parts) {
         part.onTick(host.ticks());
@@ -511,7 +506,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
       // Before listeners and futures hear of this turn: they may ask for the status at once.
       status = Statuses.withSnapshotFailures(core.status(), snapshots.failures());
       events.logChanges(status);
-      sleep.onStatusEarly(status);
     }
     if (now != null) {
       work.carryOut(now);

@@ -116,7 +116,8 @@ public final class GroupSleep implements GroupPart {
   }
 
   /** When {@link #advance} must be called even if nothing happens. */
-  public long wakeTick() {
+  @Override
+  public long dueTick() {
     return askAt;
   }
 
@@ -219,7 +220,8 @@ public final class GroupSleep implements GroupPart {
   }
 
   /** Revokes the sleep if the term, the leader or the configuration has changed. */
-  public void onStatusEarly(Status status) {
+  @Override
+  public void onStatus(Status status) {
     boolean isChanged =
         status.leader() != known.leader()
             || status.hardState().term() != known.hardState().term()

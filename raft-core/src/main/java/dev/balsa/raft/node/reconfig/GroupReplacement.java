@@ -112,17 +112,17 @@ public final class GroupReplacement implements GroupPart {
     return membership.learners().contains(self.id()) && membership.member(self.id()).autoPromote();
   }
 
-  /** Gives the core a peer's message. */
-  public void step(Message message) {
+  @Override
+  public boolean intercept(Message message) {
     isDecided &= !showsGroupIsNotNew(message);
     maybeBegin();
     if (isStopping) {
-      return;
+      return true;
     }
     if (core.isAbstaining() && !core.hasLostEntries()) {
       observe(message);
     }
-    core.step(message);
+    return false;
   }
 
   /**
@@ -263,7 +263,8 @@ public final class GroupReplacement implements GroupPart {
   }
 
   /** When {@link #afterIteration} must be called even if nothing happens. */
-  public long wakeTick() {
+  @Override
+  public long dueTick() {
     return stopsAt;
   }
 

@@ -87,7 +87,7 @@ final class EntryRepair {
     List<EntryId> before = corrupt;
     corrupt = marked;
     lacking.clear();
-    group.touch();
+
     core.setCorruptEntries(marked, false);
     if (marked.isEmpty()) {
       patience.stop();

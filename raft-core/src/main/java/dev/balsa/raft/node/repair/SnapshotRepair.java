@@ -124,7 +124,6 @@ final class SnapshotRepair {
   void onDiscarded(long index, String found) {
     // Otherwise a newer one has replaced it, and is restored next.
     if (!group.isStopped() && core.status().snapshotIndex() <= index) {
-      group.touch();
       core.onStateLost();
       isStateLost = true;
       report(Phase.REPAIRING, found + "; fetching it again");

@@ -184,7 +184,7 @@ public final class LogTrimmer implements GroupPart {
   }
 
   private boolean compact(SnapshotMetadata snapshot, long first) {
-    group.touch();
+
     if (!core.compact(snapshot, first)) {
       return false;
     }

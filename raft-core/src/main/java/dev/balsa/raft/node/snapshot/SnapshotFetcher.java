@@ -195,7 +195,6 @@ final class SnapshotFetcher {
     lastFailure = null;
     pause.end();
     if (!group.isStopped()) {
-      group.touch();
       if (core.status().leader() == fetch.from().id()) {
         delivered = Math.max(delivered, received.index());
       }

@@ -55,7 +55,7 @@ public final class ColdReads {
   }
 
   private void onRead(FetchRequest request, List<Entry> entries) {
-    group.touch();
+
     core.onFetched(request, entries);
   }
 
