@@ -172,6 +172,11 @@ public final class RaftNode<R> implements AutoCloseable {
     return refusal == null ? future : refuse(future, refusal);
   }
 
+  /** The host's monotonic clock, on which {@link #after} waits. */
+  public NanoClock clock() {
+    return context.clock;
+  }
+
   /**
    * As {@link #propose}, and also returns the command's log index. A client that passes it to
    * {@link #readAtLeast} on any member reads its own write.

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -41,7 +42,15 @@ final class Call<R, T extends @Nullable Object> {
 
   /** Proposes the request once. */
   interface Attempt<R> {
-    CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, boolean maybeApplied);
+    CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node);
+
+    /**
+     * Whether to make the attempt again at once, because the rejection at {@code index} concerned
+     * only its form.
+     */
+    default boolean renew(RejectedException rejection, long index, boolean maybeApplied) {
+      return false;
+    }
   }
 
   /** Makes the first attempt, on {@code node}. */
@@ -51,7 +60,7 @@ final class Call<R, T extends @Nullable Object> {
       RaftNode<Applied<R>> node,
       Attempt<R> attempt,
       Function<Applied<R>, T> answer) {
-    CompletableFuture<Applied<R>> first = attempt.make(node, false);
+    CompletableFuture<Applied<R>> first = attempt.make(node);
     // Derived from the node's future, so that it too refuses a wait that would deadlock.
     Call<R, T> call = new Call<>(route, retryTime, attempt, answer, first.<T>newIncompleteFuture());
     call.await(node, first);
@@ -78,9 +87,14 @@ final class Call<R, T extends @Nullable Object> {
           if (failure == null) {
             onApplied(node, applied);
           } else {
-            onFailed(node, failure);
+            onFailed(node, unwrapped(failure));
           }
         });
+  }
+
+  private static Throwable unwrapped(Throwable failure) {
+    Throwable cause = failure.getCause();
+    return failure instanceof CompletionException && cause != null ? cause : failure;
   }
 
   private <V> void then(CompletableFuture<V> future, BiConsumer<V, @Nullable Throwable> step) {
@@ -96,11 +110,16 @@ final class Call<R, T extends @Nullable Object> {
   }
 
   private void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
-    if (applied.rejection == null) {
+    RejectedException rejection = applied.rejection;
+    if (rejection == null) {
       cancelDeadline();
       result.complete(answer.apply(applied));
+    } else if (!result.isDone() && attempt.renew(rejection, applied.index(), maybeApplied)) {
+      await(node, attempt.make(node));
+    } else if (maybeApplied && rejection.reason() == RejectedException.Reason.LIMIT_REACHED) {
+      onFailed(node, rejection); // capacity may be freed, and only a retry can learn the outcome
     } else {
-      fail(applied.rejection);
+      fail(rejection);
     }
     ExpiryTimer.onApplied(node, applied);
   }
@@ -131,7 +150,7 @@ final class Call<R, T extends @Nullable Object> {
           } else if (timerFailure != null && node.state() == NodeState.RUNNING) {
             fail(failure); // too many calls are pausing; retrying at once would add to the load
           } else {
-            await(node, attempt.make(node, maybeApplied));
+            await(node, attempt.make(node));
           }
         });
   }

@@ -24,12 +24,32 @@ final class ExpiryTimer {
   private Operation.@Nullable Tick pending;
   private @Nullable CompletableFuture<Void> delay;
 
+  /** What a tick has to wait for in addition; null if nothing. */
+  private @Nullable Pause pause;
+
+  /** Compared by identity, so that a wait for one pause does not count for a later one. */
+  private static final class Pause {
+    final long millis;
+    volatile boolean isOver;
+
+    Pause(long millis) {
+      this.millis = millis;
+    }
+  }
+
   /** The clock's reading after an entry, the longest tick that counts, and the member's timer. */
   record Reading(ExpiryTimer timer, long nowMillis, long maxTickMillis) {}
 
   static <R> void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
     if (applied.clock != null) {
       applied.clock.timer().maybeSchedule(node, applied.clock);
+    }
+  }
+
+  /** Delays the next tick by this time, which it does not count. 0 ends the pause. */
+  synchronized void pause(long millis) {
+    if (pause == null || pause.millis != millis) {
+      pause = millis == 0 ? null : new Pause(millis);
     }
   }
 
@@ -54,11 +74,34 @@ final class ExpiryTimer {
         started.whenComplete(
             (none, failure) -> {
               if (failure == null) {
-                propose(node, clock, tick);
+                proposeAfterPause(node, clock, tick);
               } else {
                 release(tick);
               }
             });
+  }
+
+  private <R> void proposeAfterPause(
+      RaftNode<Applied<R>> node, Reading clock, Operation.Tick tick) {
+    Pause awaited;
+    synchronized (this) {
+      awaited = pause;
+    }
+    if (awaited == null || awaited.isOver) {
+      propose(node, clock, tick);
+      return;
+    }
+    var unused =
+        node.after(Duration.ofMillis(awaited.millis))
+            .whenComplete(
+                (none, failure) -> {
+                  if (failure == null) {
+                    awaited.isOver = true;
+                    proposeAfterPause(node, clock, tick);
+                  } else {
+                    release(tick);
+                  }
+                });
   }
 
   private <R> void propose(RaftNode<Applied<R>> node, Reading clock, Operation.Tick tick) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Status;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -32,8 +33,16 @@ sealed interface Operation {
     }
   }
 
-  /** A keyed command whose earlier attempt may have been applied, above {@code afterIndex}. */
+  /** A keyed command of a call whose attempts can only be applied above {@code afterIndex}. */
   record Retry(long afterIndex, Keyed keyed) implements Command {
+    @Override
+    public byte[] payload() {
+      return keyed.payload();
+    }
+  }
+
+  /** As {@link Retry}, but also guards a key from before the call. Needs feature level 2. */
+  record Fenced(long afterIndex, Keyed keyed) implements Command {
     @Override
     public byte[] payload() {
       return keyed.payload();
@@ -66,13 +75,15 @@ sealed interface Operation {
 
   record Limits(SessionLimits limits) implements Operation {}
 
-  /** Turns the entry of a {@link Keyed} into that of a {@link Retry}. */
-  static byte[] asRetry(byte[] keyedEntry, long afterIndex) {
-    try {
-      return CODEC.encode(new Retry(afterIndex, (Keyed) CODEC.decode(keyedEntry)));
-    } catch (IOException e) {
-      throw new IllegalArgumentException("not the entry of a keyed command", e);
-    }
+  /** As {@link Limits}, but a lower time to live expires nothing early. Needs feature level 2. */
+  record RestampingLimits(SessionLimits limits) implements Operation {}
+
+  /** Whether a member with this status may propose the kinds that need feature level 2. */
+  static boolean hasLevelTwo(Status status) {
+    // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
+    // it.
+    return status.membership().featureLevel() >= 2
+        && status.membership().id().index() <= status.hardState().commit();
   }
 
   private static void write(Operation operation, DataOutputStream out) throws IOException {
@@ -86,6 +97,10 @@ sealed interface Operation {
       out.writeByte(7);
       out.writeLong(retry.afterIndex());
       Encoding.writeString(retry.keyed().key(), out);
+    } else if (operation instanceof Fenced fenced) {
+      out.writeByte(9);
+      out.writeLong(fenced.afterIndex());
+      Encoding.writeString(fenced.keyed().key(), out);
     } else if (operation instanceof Sequenced sequenced) {
       out.writeByte(2);
       out.writeLong(sequenced.session());
@@ -100,6 +115,9 @@ sealed interface Operation {
       out.writeByte(5);
       out.writeLong(tick.from());
       out.writeLong(tick.millis());
+    } else if (operation instanceof RestampingLimits change) {
+      out.writeByte(8);
+      change.limits().write(out);
     } else {
       out.writeByte(6);
       ((Limits) operation).limits().write(out);
@@ -121,6 +139,8 @@ sealed interface Operation {
       case 5 -> new Tick(in.readLong(), in.readLong());
       case 6 -> new Limits(SessionLimits.read(in));
       case 7 -> new Retry(in.readLong(), new Keyed(Encoding.readString(in), in.readAllBytes()));
+      case 8 -> new RestampingLimits(SessionLimits.read(in));
+      case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), in.readAllBytes()));
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

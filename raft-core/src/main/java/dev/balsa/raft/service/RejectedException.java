@@ -14,9 +14,31 @@ public final class RejectedException extends RaftException {
 
   private final Reason reason;
 
+  /** For a {@link #late} attempt, the table's fields of these names; otherwise 0. */
+  final long expiredKeyIndex;
+
+  final long timeToLiveMillis;
+
   RejectedException(Reason reason, String detail) {
+    this(reason, detail, 0, 0);
+  }
+
+  private RejectedException(
+      Reason reason, String detail, long expiredKeyIndex, long timeToLiveMillis) {
     super(reason + ": " + detail);
     this.reason = reason;
+    this.expiredKeyIndex = expiredKeyIndex;
+    this.timeToLiveMillis = timeToLiveMillis;
+  }
+
+  /** Rejects a keyed attempt whose key may have expired during its call. */
+  static RejectedException late(long expiredKeyIndex, long timeToLiveMillis) {
+    return new RejectedException(
+        Reason.SESSION_EXPIRED,
+        "the idempotency key may have expired since the first attempt; keep timeToLive (%s ms) above the retry time and requestTimeout"
+            .formatted(timeToLiveMillis),
+        expiredKeyIndex,
+        timeToLiveMillis);
   }
 
   /** Why the attempt was rejected. */
@@ -28,7 +50,10 @@ public final class RejectedException extends RaftException {
   public enum Reason {
     /** The command does not encode or decode, or its key or numbers are out of range. */
     INVALID_COMMAND,
-    /** The session has expired, was closed, or never existed. Open a new one. */
+    /**
+     * The session has expired, was closed, or never existed: open a new one. Or a keyed call took
+     * longer than the time to live, so that its key may have expired meanwhile.
+     */
     SESSION_EXPIRED,
     /** One of the {@link SessionLimits} is reached. Back off, or raise it. */
     LIMIT_REACHED,

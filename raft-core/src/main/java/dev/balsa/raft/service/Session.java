@@ -38,8 +38,9 @@ public final class Session<C, R> {
 
   /**
    * Applies a command at most once. The outcome is unknown only if the retry time ran out, the
-   * session expired meanwhile, or all of the client's members stopped. Calling this again is then a
-   * new command.
+   * session ended meanwhile, all of the client's members stopped, {@code inboxCapacity} delays were
+   * pending on the member, or a retry could not read the stored result. Calling this again is then
+   * a new command.
    */
   public CompletableFuture<Applied<R>> propose(C command) {
     long sequence;

@@ -26,6 +26,7 @@ final class SessionRows {
   static final byte SESSION = 1;
   static final byte RESULT = 2;
   static final byte KEY = 3;
+  static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};
   private static final int VERSION = 1;
@@ -42,6 +43,13 @@ final class SessionRows {
 
   /** The index at which the newest of the expired keys was applied; 0 if none has expired. */
   long expiredKeyIndex;
+
+  /**
+   * As of the last tick that expired a key: the index of the oldest key that it left, or else its
+   * own. {@link #NO_HORIZON} until the first {@link Operation.Fenced}, because feature level 1 has
+   * no such field in the header.
+   */
+  long keyHorizon = NO_HORIZON;
 
   private final NavigableMap<byte[], byte[]> rows = newMap();
   private final NavigableSet<byte[]> changed = new TreeSet<>(Arrays::compareUnsigned);
@@ -77,6 +85,8 @@ final class SessionRows {
       table.lastSession = in.readLong();
       table.expiredKeyIndex = in.readLong();
       count = in.readInt();
+      in.readLong(); // the checksum, which is compared below
+      table.keyHorizon = in.available() > 0 ? in.readLong() : NO_HORIZON;
     } catch (EOFException | IllegalArgumentException e) {
       throw corrupt("the header row is malformed (" + e + ")");
     }
@@ -153,6 +163,15 @@ final class SessionRows {
     return sessions;
   }
 
+  /** Starts to keep {@link #keyHorizon}, and lowers it and {@link #expiredKeyIndex} to a limit. */
+  void limitKeyIndexes(long limit) {
+    if (keyHorizon == NO_HORIZON || Math.max(keyHorizon, expiredKeyIndex) > limit) {
+      expiredKeyIndex = Math.min(expiredKeyIndex, limit);
+      keyHorizon = Math.max(0, Math.min(keyHorizon, limit));
+      touchHeader();
+    }
+  }
+
   /** Notes that a field of the header was assigned. */
   void touchHeader() {
     changed.add(HEADER);
@@ -200,6 +219,9 @@ final class SessionRows {
           out.writeLong(expiredKeyIndex);
           out.writeInt(rows.size());
           out.writeLong(checksum);
+          if (keyHorizon != NO_HORIZON) {
+            out.writeLong(keyHorizon);
+          }
         });
   }
 }

@@ -11,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +47,12 @@ final class SessionTable<R> {
   private final MessageDigest sha256;
   private final ExpiryTimer timer = new ExpiryTimer();
 
+  /**
+   * Not replicated. If {@link Operation.Limits} has lowered the time to live since the last tick,
+   * rows may look older than they are, by less than this; otherwise 0.
+   */
+  private long ageErrorMillis;
+
   /** Runs the user's command. */
   interface Execution<R> {
     @Nullable R run() throws Exception;
@@ -60,26 +67,44 @@ final class SessionTable<R> {
     }
   }
 
+  /** Replaces the table by a stored one. */
+  void restore(SessionRows stored) {
+    rows = stored;
+    // Only a lowered time to live leaves overdue rows. The earlier one is not stored.
+    setAgeError(usedUntil(cutoff()).isEmpty() ? 0 : Long.MAX_VALUE);
+  }
+
   Applied<R> applyCommand(Operation.Command command, long index, Execution<R> execution)
       throws Exception {
     if (command instanceof Operation.Keyed keyed) {
       return runOnce(keyOf(keyed), "the idempotency key", command, index, execution);
     }
     if (command instanceof Operation.Retry retry) {
-      // The earlier attempt may be among the expired keys, and the command would then run twice.
-      if (rows.expiredKeyIndex > retry.afterIndex() && rows.get(keyOf(retry.keyed())) == null) {
-        return reject(
-            Reason.SESSION_EXPIRED,
-            index,
-            "the idempotency key may have expired since the first attempt; keep timeToLive (%s ms) above the retry time"
-                .formatted(rows.limits.timeToLiveMillis));
-      }
-      return applyCommand(retry.keyed(), index, execution);
+      boolean isLate = rows.expiredKeyIndex > retry.afterIndex();
+      return applyKeyed(retry.keyed(), isLate, index, execution);
+    }
+    if (command instanceof Operation.Fenced fenced) {
+      // Indexes start again if the data is used to bootstrap a new cluster. One from the old log
+      // would reject every call.
+      rows.limitKeyIndexes(index - 1);
+      boolean isLate = Math.max(rows.expiredKeyIndex, rows.keyHorizon) > fenced.afterIndex();
+      return applyKeyed(fenced.keyed(), isLate, index, execution);
     }
     if (command instanceof Operation.Sequenced sequenced) {
       return applySequenced(sequenced, index, execution);
     }
     return Applied.of(execution.run(), index, false, clock());
+  }
+
+  private Applied<R> applyKeyed(
+      Operation.Keyed keyed, boolean isLate, long index, Execution<R> execution) throws Exception {
+    // The key may be among those that expired during the call, and the command would run twice.
+    if (isLate && rows.get(keyOf(keyed)) == null) {
+      RejectedException late =
+          RejectedException.late(rows.expiredKeyIndex, rows.limits.timeToLiveMillis);
+      return Applied.rejected(late, index, clock());
+    }
+    return applyCommand(keyed, index, execution);
   }
 
   private Applied<R> applySequenced(Operation.Sequenced command, long index, Execution<R> execution)
@@ -197,13 +222,49 @@ final class SessionTable<R> {
       // member does not void a longer one of another.
       long reached = tick.from() + Math.min(tick.millis(), rows.limits.tickMillis());
       if (tick.from() <= rows.nowMillis && reached > rows.nowMillis) {
-        advanceTo(reached);
+        advanceTo(reached, index);
       }
+    } else if (operation instanceof Operation.RestampingLimits change) {
+      restamped(change.limits()).forEach(rows::put);
+      setLimits(change.limits());
     } else {
-      rows.limits = ((Operation.Limits) operation).limits();
-      rows.touchHeader();
+      SessionLimits limits = ((Operation.Limits) operation).limits();
+      if (!restamped(limits).isEmpty()) {
+        ageErrorMillis = Math.max(ageErrorMillis, rows.limits.tickMillis());
+      }
+      setLimits(limits);
     }
     return Applied.control(index, 0, clock());
+  }
+
+  /**
+   * The sessions and keys whose time must move forward under {@code next}, with their new rows.
+   * Expiry assumes that a row was used within one longest tick of its time. Rows that have seen the
+   * longer ticks of the current limits would break that assumption, and expire early.
+   */
+  private Map<byte[], byte[]> restamped(SessionLimits next) {
+    Map<byte[], byte[]> moved = SessionRows.newMap();
+    if (next.tickMillis() < rows.limits.tickMillis()) {
+      for (byte[] key : usedUntil(rows.nowMillis - next.tickMillis() - 1)) {
+        byte[] row = Objects.requireNonNull(rows.get(key)).clone();
+        long latestUse = Math.min(rows.nowMillis, longAt(row, 0) + rows.limits.tickMillis());
+        ByteBuffer.wrap(row).putLong(latestUse - next.tickMillis());
+        moved.put(key, row);
+      }
+    }
+    return moved;
+  }
+
+  private void setLimits(SessionLimits limits) {
+    rows.limits = limits;
+    rows.touchHeader();
+    setAgeError(ageErrorMillis);
+  }
+
+  private void setAgeError(long millis) {
+    ageErrorMillis = millis;
+    // After either time without a tick, no row that expires is younger than the time to live.
+    timer.pause(Math.min(millis, rows.limits.timeToLiveMillis));
   }
 
   private Applied<R> open(long index) {
@@ -228,24 +289,40 @@ final class SessionTable<R> {
     rows.remove(resultKey(id, 0), resultKey(id, Long.MAX_VALUE));
   }
 
-  private void advanceTo(long millis) {
+  private void advanceTo(long millis, long index) {
     rows.nowMillis = millis;
     rows.touchHeader();
-    // A row may have been used at the very end of its interval, so that one does not count.
-    long cutoff = rows.nowMillis - rows.limits.timeToLiveMillis - rows.limits.tickMillis();
-    usedUntil(SessionRows.SESSION, cutoff).forEach(key -> close(longAt(key, 1)));
-    List<byte[]> expired = usedUntil(SessionRows.KEY, cutoff);
-    rows.expiredKeyIndex =
-        expired.stream()
-            .mapToLong(key -> indexOf(Objects.requireNonNull(rows.get(key))))
-            .max()
-            .orElse(rows.expiredKeyIndex);
-    expired.forEach(rows::remove);
+    setAgeError(0);
+    long newestKey = 0;
+    for (byte[] key : usedUntil(cutoff())) {
+      if (key[0] == SessionRows.SESSION) {
+        close(longAt(key, 1));
+      } else {
+        newestKey = Math.max(newestKey, indexOf(Objects.requireNonNull(rows.get(key))));
+        rows.remove(key);
+      }
+    }
+    if (newestKey > 0) {
+      rows.expiredKeyIndex = newestKey;
+      if (rows.keyHorizon != SessionRows.NO_HORIZON) {
+        rows.keyHorizon =
+            rows.ofKind(SessionRows.KEY).values().stream()
+                .mapToLong(SessionTable::indexOf)
+                .reduce(index, Math::min);
+      }
+    }
   }
 
-  private List<byte[]> usedUntil(byte kind, long cutoff) {
-    return rows.ofKind(kind).entrySet().stream()
-        .filter(row -> longAt(row.getValue(), 0) <= cutoff)
+  private long cutoff() {
+    // A row may have been used at the very end of its interval, so that one does not count.
+    return rows.nowMillis - rows.limits.timeToLiveMillis - rows.limits.tickMillis();
+  }
+
+  /** The row keys of the sessions and idempotency keys whose time is {@code millis} or less. */
+  private List<byte[]> usedUntil(long millis) {
+    return Stream.of(SessionRows.SESSION, SessionRows.KEY)
+        .flatMap(kind -> rows.ofKind(kind).entrySet().stream())
+        .filter(row -> longAt(row.getValue(), 0) <= millis)
         .map(Map.Entry::getKey)
         .toList();
   }

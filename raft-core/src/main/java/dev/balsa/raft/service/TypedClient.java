@@ -81,10 +81,12 @@ public final class TypedClient<C, R> {
   /** As {@link #propose(Object)}, but fenced by term, as {@link RaftNode#proposeAsLeader} is. */
   public CompletableFuture<Applied<R>> proposeAsLeader(long term, C command) {
     return submit(
-        () -> new Operation.Plain(payload(command)),
+        () -> {
+          byte[] entry = Operation.CODEC.encode(new Operation.Plain(payload(command)));
+          return node -> node.proposeAsLeader(term, entry);
+        },
         Duration.ZERO,
         route.leaderOf(term),
-        (node, entry, maybeApplied) -> node.proposeAsLeader(term, entry),
         applied -> applied);
   }
 
@@ -92,21 +94,19 @@ public final class TypedClient<C, R> {
    * Applies a command at most once per key, with retries. A repeat, on any member, returns the
    * first result; a different command with the same key is rejected. After the {@linkplain
    * SessionLimits#withTimeToLive time to live} the key is forgotten, and a repeat runs again. The
-   * retries of one call never do: if the key may have expired meanwhile, the outcome is unknown.
+   * attempts of one call never do, however long one is delayed: if the key may have expired
+   * meanwhile, the outcome is unknown, or the call is rejected if no attempt can have been applied.
    *
-   * @param key 1 to 255 characters, such as an HTTP {@code Idempotency-Key}. All clients of the
-   *     group share the keys, so prefix an untrusted one with the caller's identity
+   * @param key 1 to 255 characters (by {@link String#length}), such as an HTTP {@code
+   *     Idempotency-Key}. All clients of the group share the keys, so prefix an untrusted one with
+   *     the caller's identity
    */
   public CompletableFuture<Applied<R>> proposeOnce(String key, C command) {
     RaftNode<Applied<R>> first = route.current();
-    // Read before the first attempt, which can therefore only be applied at a higher index.
-    long committed = first.status().hardState().commit();
     return submit(
-        () -> new Operation.Keyed(key, payload(command)),
+        () -> new KeyedAttempt<>(new Operation.Keyed(key, payload(command)), first),
         retryTime,
         first,
-        (node, entry, maybeApplied) ->
-            node.proposeNoCopy(maybeApplied ? Operation.asRetry(entry, committed) : entry),
         applied -> applied);
   }
 
@@ -141,11 +141,16 @@ public final class TypedClient<C, R> {
 
   /**
    * Replaces the group's limits, on all members at the same log index. Not retried, but safe to
-   * repeat. Entries that exceed the new limits stay until they expire.
+   * repeat. Entries that exceed the new limits stay until they expire. A new time to live also
+   * applies to existing sessions and keys. Below feature level 2, lowering it can expire them early
+   * if a member lags, restarts or runs an older version at that time.
    */
   public CompletableFuture<@Nullable Void> changeLimits(SessionLimits limits) {
     return this.<@Nullable Void>submit(
-        () -> new Operation.Limits(limits), Duration.ZERO, applied -> null);
+        () -> new LimitsAttempt<>(Objects.requireNonNull(limits, "the limits are null")),
+        Duration.ZERO,
+        route.current(),
+        applied -> null);
   }
 
   private byte[] payload(C command) {
@@ -162,37 +167,28 @@ public final class TypedClient<C, R> {
   private <T extends @Nullable Object> CompletableFuture<T> submit(
       Supplier<Operation> operation, Duration retryFor, Function<Applied<R>, T> answer) {
     return submit(
-        operation,
+        () -> {
+          byte[] entry = Operation.CODEC.encode(operation.get());
+          return node -> node.proposeNoCopy(entry);
+        },
         retryFor,
         route.current(),
-        (node, entry, maybeApplied) -> node.proposeNoCopy(entry),
         answer);
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> submit(
-      Supplier<Operation> operation,
+      Supplier<Call.Attempt<R>> request,
       Duration retryFor,
       RaftNode<Applied<R>> first,
-      Proposer<R> proposer,
       Function<Applied<R>, T> answer) {
-    byte[] entry;
+    Call.Attempt<R> attempt;
     try {
-      entry = Operation.CODEC.encode(operation.get());
+      attempt = request.get();
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
           new RejectedException(
               Reason.INVALID_COMMAND, Objects.requireNonNullElse(e.getMessage(), e.toString())));
     }
-    return Call.start(
-        route,
-        retryFor,
-        first,
-        (node, maybeApplied) -> proposer.propose(node, entry, maybeApplied),
-        answer);
-  }
-
-  private interface Proposer<R> {
-    CompletableFuture<Applied<R>> propose(
-        RaftNode<Applied<R>> node, byte[] entry, boolean maybeApplied);
+    return Call.start(route, retryFor, first, attempt, answer);
   }
 }

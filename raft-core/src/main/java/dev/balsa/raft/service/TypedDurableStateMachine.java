@@ -74,7 +74,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     SessionRows imported = TypedStateMachine.readSessions(in);
     try {
       importDatabase(in, imported.copy(), index);
-      table.rows = imported;
+      table.restore(imported);
       requireStored();
     } catch (Exception e) {
       throw asIoException(e);
@@ -85,7 +85,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final long open(MachineContext context) throws IOException {
     try {
       long index = openDatabase(context);
-      table.rows = storedRows();
+      table.restore(storedRows());
       return index;
     } catch (Exception e) {
       throw asIoException(e);
@@ -96,7 +96,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final void install(Path directory, long index) throws IOException {
     try {
       installDatabase(directory, index);
-      table.rows = storedRows();
+      table.restore(storedRows());
     } catch (Exception e) {
       throw asIoException(e);
     }

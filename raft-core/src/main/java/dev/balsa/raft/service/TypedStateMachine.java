@@ -73,7 +73,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     S state = states.read(in);
     Encoding.requireEnd(in);
     restoreState(state);
-    table.rows = rows;
+    table.restore(rows);
   }
 
   /** Reads a snapshot up to the start of the state. */

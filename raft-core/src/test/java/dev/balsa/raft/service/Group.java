@@ -40,10 +40,17 @@ final class Group {
   private final NodeOptions options = NodeOptions.builder().trailingEntries(0).build();
   private final Function<Long, Total> factory;
   private final Path directory;
+  private final int level;
   private long nanos;
 
   /** Takes a directory for durable machines, or null. */
   Group(Path directory, Function<Long, Total> factory) {
+    this(directory, factory, RaftHost.supportedFeatureLevel());
+  }
+
+  /** A group whose founders report this feature level to each other. */
+  Group(Path directory, Function<Long, Total> factory, int level) {
+    this.level = level;
     this.directory = directory;
     this.factory = factory;
     for (long id : IDS) {
@@ -56,6 +63,9 @@ final class Group {
 
   void start(long id) {
     transports.put(id, network.transport("m" + id));
+    if (level < RaftHost.supportedFeatureLevel()) {
+      transports.get(id).reportFeatureLevel(level);
+    }
     RaftHost.Builder builder =
         RaftHost.manualBuilder(() -> nanos)
             .storage(disks.get(id))

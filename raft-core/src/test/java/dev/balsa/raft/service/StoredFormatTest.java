@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,10 @@ class StoredFormatTest {
     assertEntry(
         new Operation.Retry(9, new Operation.Keyed("k", payload)),
         "01 07 0000000000000009 00000001 6b ab");
+    assertEntry(
+        new Operation.Fenced(9, new Operation.Keyed("k", payload)),
+        "01 09 0000000000000009 00000001 6b ab");
+    assertEntry(new Operation.RestampingLimits(SessionLimits.DEFAULT), "01 08" + DEFAULT_LIMITS);
     assertEntry(new Operation.Open(), "01 03");
     assertEntry(new Operation.Close(7), "01 04 0000000000000007");
     assertEntry(new Operation.Tick(1, 2), "01 05 0000000000000001 0000000000000002");
@@ -268,5 +273,31 @@ class StoredFormatTest {
         .hasMessageContaining("may have expired");
     assertThat(log.apply(new Operation.Retry(4, keyed)).value()).isEqualTo(15);
     assertThat(log.apply(new Operation.Retry(3, keyed)).isDuplicate()).isTrue();
+  }
+
+  @Test
+  void headerHasTheKeyHorizonFromTheFirstFencedEntry() throws IOException {
+    Log log = filled(durable());
+    log.apply(new Operation.Fenced(4, new Operation.Keyed("k", Log.amount(5))));
+    log.restart();
+    assertThat(((Total.Durable) log.machine).committed.rows())
+        .containsEntry("00", hex(HEADER + "0000000000000000"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyTheNewKindOfLimitsMovesTimes(boolean restamps) throws IOException {
+    Log log = filled(durable());
+    log.apply(new Operation.Tick(1000, 60_000)); // the key may have been used just before this
+    SessionLimits lower = SessionLimits.DEFAULT.withTimeToLive(Duration.ofSeconds(8));
+    log.apply(restamps ? new Operation.RestampingLimits(lower) : new Operation.Limits(lower));
+    log.restart();
+    long now = 61_000;
+    while (((Total.Durable) log.machine).committed.rows().containsKey("036b")) {
+      log.apply(new Operation.Tick(now, 1000));
+      now += 1000;
+    }
+    assertThat(now).isEqualTo(restamps ? 69_000 : 62_000);
+    assertThat(((Total.Durable) log.machine).committed.rows()).containsOnlyKeys("00");
   }
 }

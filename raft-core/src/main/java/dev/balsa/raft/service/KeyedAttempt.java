@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.RaftNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The attempts of one {@link TypedClient#proposeOnce} call. Each carries a fence, so that the table
+ * rejects it if its key may have expired during the call. The first needs one too: it can be
+ * delayed until a retry has run and its key has expired.
+ *
+ * <p><b>Threads.</b> As {@link Call}.
+ *
+ * @param <R> the type of the results
+ */
+@NullMarked
+final class KeyedAttempt<R> implements Call.Attempt<R> {
+  private final Operation.Keyed command;
+  private final NanoClock clock;
+  private final long startNanos;
+
+  /** No attempt of this call is applied at or below this index. */
+  private long fence;
+
+  private boolean omitsFence;
+
+  KeyedAttempt(Operation.Keyed command, RaftNode<Applied<R>> first) {
+    Encoding.bytes(out -> Encoding.writeString(command.key(), out)); // throws for a malformed key
+    this.command = command;
+    this.clock = first.clock();
+    this.startNanos = clock.nanoTime();
+    this.fence = first.status().hardState().commit();
+  }
+
+  @Override
+  public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+    Operation operation;
+    if (Operation.hasLevelTwo(node.status())) {
+      operation = new Operation.Fenced(fence, command);
+    } else {
+      operation = omitsFence ? command : new Operation.Retry(fence, command);
+    }
+    omitsFence = false;
+    return node.proposeNoCopy(Operation.CODEC.encode(operation));
+  }
+
+  /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */
+  @Override
+  public boolean renew(RejectedException rejection, long index, boolean maybeApplied) {
+    if (rejection.reason() != RejectedException.Reason.SESSION_EXPIRED) {
+      return false;
+    }
+    // An earlier attempt may be among the expired keys. This check does not depend on a clock.
+    if (maybeApplied && rejection.expiredKeyIndex > fence) {
+      return false;
+    }
+    // So may the key of another call, which this one repeats.
+    if (TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos)
+        >= rejection.timeToLiveMillis) {
+      return false;
+    }
+    // Below feature level 2, no fence passes a table that was bootstrapped from a longer log.
+    omitsFence = rejection.expiredKeyIndex > index;
+    fence = index;
+    return true;
+  }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftNode;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Proposes new limits in the entry kind that the group's feature level allows. A member that lags
+ * or has just restarted may not know the level, so it catches up before it chooses the old kind.
+ *
+ * <p><b>Threads.</b> As {@link Call}.
+ *
+ * @param <R> the type of the results
+ */
+@NullMarked
+final class LimitsAttempt<R> implements Call.Attempt<R> {
+  /** More than one read is needed only while a configuration is uncommitted. */
+  private static final int MAX_READS = 3;
+
+  private final SessionLimits limits;
+
+  LimitsAttempt(SessionLimits limits) {
+    this.limits = limits;
+  }
+
+  @Override
+  public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+    return make(node, 0);
+  }
+
+  private CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, int reads) {
+    Status status = node.status();
+    if (Operation.hasLevelTwo(status)) {
+      return node.proposeNoCopy(Operation.CODEC.encode(new Operation.RestampingLimits(limits)));
+    }
+    if (reads == MAX_READS || (reads > 0 && status.membership().featureLevel() < 2)) {
+      return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Limits(limits)));
+    }
+    return node.readIndex().thenCompose(index -> make(node, reads + 1));
+  }
+}
