@@ -148,7 +148,7 @@ final class LogOpener {
 
   private static void emptyCorruptSegments(Wal wal) throws IOException {
     // On a nearly full disk the rest is left to the host, whose writes can wait for space.
-    long enoughBytes = 3L * wal.config.segmentBytes() + wal.config.batchBytes();
+    long enoughBytes = 3L * wal.spares.segmentBytes() + wal.config.batchBytes();
     while (wal.hasRepairWork() && wal.spares.freeBytes() > enoughBytes) {
       if (wal.reclaim(false) != null) {
         wal.finish(wal.submission);

@@ -312,7 +312,8 @@ public final class Wal implements LogEngine {
     guard.requireWritable();
     requireIdle();
     WriteSpace space =
-        new WriteSpace(config, writer.bytesLeft(), writer.header().headBytes(), writes);
+        new WriteSpace(
+            config, writer.bytesLeft(), writer.header().headBytes(), spares.nextBytes(), writes);
     if (space.segments() == 0 && space.oversizeBytes() == 0) {
       return true;
     }

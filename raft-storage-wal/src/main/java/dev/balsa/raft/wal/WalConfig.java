@@ -179,7 +179,12 @@ public final class WalConfig {
     return with(draft -> draft.bootMarks = marks);
   }
 
-  /** How long a segment file is, in bytes: a multiple of the sector, at least 16 of them. */
+  /**
+   * How long a segment file is, in bytes: a multiple of the sector, at least 16 of them. Each
+   * segment begins with the state of all groups and tombstones. While that would take more than a
+   * quarter of it, the log doubles the size, up to 1 GiB and as long as the disk has space for six
+   * such segments. Spares and the {@linkplain #withDiskBound disk bound} count in that size.
+   */
   public WalConfig withSegmentBytes(int bytes) {
     return with(draft -> draft.segmentBytes = bytes);
   }

@@ -317,7 +317,7 @@ class FailingDiskTest {
     List<Runnable> later = new ArrayList<>();
     Spares spares = new Spares(config.withSpareExecutor(later::add));
     spares.request();
-    spares.add(new Spares.Kept(spares.newName(), 1));
+    spares.add(new Spares.Kept(spares.newName(), 1, config.segmentBytes()));
     disk.observe(
         (kind, path, count) -> {
           throw new IOException("No space left on device");
@@ -326,7 +326,7 @@ class FailingDiskTest {
     assertThat(spares.isFull()).isTrue();
     spares.request();
     assertThat(later).as("somebody looks again").hasSize(1);
-    spares.add(new Spares.Kept(spares.newName(), 1));
+    spares.add(new Spares.Kept(spares.newName(), 1, config.segmentBytes()));
     assertThat(spares.isFull()).isFalse();
     later.remove(0).run();
     assertThat(spares.isFull()).as("nobody would ever look again").isFalse();

@@ -145,7 +145,7 @@ public final class EntryMover {
     if (segments.oldest().header().firstPosition() < searchedBelow) {
       return false;
     }
-    long slack = (config.diskSegments() - 2L) * config.segmentBytes();
+    long slack = (config.diskSegments() - 2L) * spares.segmentBytes();
     if (usage.diskBytes() <= slack || segments.size() == 1) {
       return false;
     }
@@ -173,7 +173,7 @@ public final class EntryMover {
     if (!spares.isFull() && !spares.isLow()) {
       return config.batchBytes();
     }
-    long space = writer.bytesLeft() + (long) spares.count() * config.segmentBytes();
+    long space = writer.bytesLeft() + spares.readyBytes();
     return Math.min(config.batchBytes(), (space - 2L * WriteSpace.compactionBytes(config)) / 4);
   }
 
@@ -190,7 +190,7 @@ public final class EntryMover {
       nextGroup = Long.MIN_VALUE;
       nextIndex = 0;
     }
-    long budget = Math.max(config.segmentBytes() / COPIES_PER_SEGMENT, COPY_FACTOR * writtenBytes);
+    long budget = Math.max(spares.segmentBytes() / COPIES_PER_SEGMENT, COPY_FACTOR * writtenBytes);
     try {
       copy((int) Math.max(0, Math.min(affordableBytes(), budget)));
     } catch (WalException | FileNotFoundException e) {

@@ -113,7 +113,7 @@ public final class SegmentTable {
           if (isKept) {
             // Not before its old name is gone for good: were it overwritten under that name, a
             // crash would leave a segment of the log with another one's content.
-            spares.add(new Spares.Kept(spare, header.epoch()));
+            spares.add(new Spares.Kept(spare, header.epoch(), header.segmentBytes()));
           }
         });
   }
@@ -128,7 +128,9 @@ public final class SegmentTable {
     return config.repair()
         && byPosition.size() == 2
         && !isRetiring(oldest)
-        && usage.diskBytes() <= 2L * config.segmentBytes()
+        && usage.diskBytes()
+            <= SegmentGrowth.maxBytes(config, oldest.header())
+                + SegmentGrowth.maxBytes(config, newest().header())
         && !spares.isFull()
         && !spares.isLow();
   }

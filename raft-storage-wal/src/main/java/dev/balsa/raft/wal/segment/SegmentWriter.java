@@ -115,6 +115,11 @@ public final class SegmentWriter {
     batches = newBatches;
     digest = newDigest;
     durablePosition = position();
+    fitTo(last.headBytes());
+  }
+
+  private void fitTo(int headBytes) {
+    spares.fitTo(headBytes).forEach(path -> io.add(() -> spares.deleteQuietly(path)));
   }
 
   private long position() {
@@ -337,8 +342,8 @@ public final class SegmentWriter {
   /** Plans a new segment, durable with its head under its name, and continues there. */
   private void start(SegmentHeader plan, long syncedUpTo, int recordBytes) {
     BatchBuffer head = freeBuffer();
-    Spares.Kept kept = spares.next();
-    int headBytes = putHead(head, plan.inEpoch(epoch(kept)), syncedUpTo);
+    int headBytes = putHead(head, plan, syncedUpTo);
+    fitTo(headBytes);
     long rest = BatchBuffer.batchBytes(recordBytes, plan.sectorBytes());
     long leastBytes = 2L * plan.sectorBytes() + headBytes + rest;
     int segmentBytes = spares.bytesFor(leastBytes);
@@ -351,12 +356,10 @@ public final class SegmentWriter {
       segmentBytes =
           (int) Math.min(segmentBytes, BatchBuffer.roundUp(leastBytes + more, plan.sectorBytes()));
     }
-    if (kept != null && segmentBytes == config.segmentBytes()) {
+    Spares.Kept kept = segmentBytes == spares.segmentBytes() ? spares.next(leastBytes) : null;
+    if (kept != null) {
       spares.removeNext();
-    } else if (kept != null) {
-      // What is kept is too short.
-      kept = null;
-      putHead(head, plan.inEpoch(epoch(null)), syncedUpTo);
+      segmentBytes = kept.bytes();
     }
     header = plan.inEpoch(epoch(kept)).sized(segmentBytes, headBytes);
     offset = header.sectorBytes() + (long) headBytes;

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -32,6 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only a snapshot lets the log shrink. So a log that could shrink makes no file in the space
  * that the next snapshot needs, and a snapshot that runs out of space gets that of these files.
+ *
+ * <p>New files have the size that {@link SegmentGrowth} gives for the latest head.
  */
 public final class Spares {
   private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
@@ -47,6 +51,9 @@ public final class Spares {
   /** The part of a segment, one in so many, that stays free beside the snapshot's estimate. */
   private static final int HEADROOM_SHARE = 16;
 
+  /** Segments grow only to a size of which so many fit: the least disk bound and two spares. */
+  private static final int AFFORDABLE_SEGMENTS = 6;
+
   private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(256 << 10).asReadOnlyBuffer();
   private static final int SYNC_BYTES = 4 << 20;
   private static final int PAGE_BYTES = 4096;
@@ -55,14 +62,21 @@ public final class Spares {
   public record Spare(Path path, StorageFile file) {}
 
   /**
-   * A file of the configured size that stands ready.
+   * A file that stands ready.
    *
    * @param epoch how often it has been a segment; 0 if it holds zeros
+   * @param bytes its length
    */
-  public record Kept(Path path, int epoch) {}
+  public record Kept(Path path, int epoch, int bytes) {}
 
   private final WalConfig config;
+
+  /** Shortest first. None is longer than {@link #segmentBytes}. */
   private final ArrayDeque<Kept> kept = new ArrayDeque<>();
+
+  /** Changed by the log worker's thread, with the monitor held. */
+  private volatile int segmentBytes;
+
   private boolean wanted;
   private boolean making;
   private boolean closed;
@@ -93,6 +107,51 @@ public final class Spares {
 
   public Spares(WalConfig config) {
     this.config = config;
+    this.segmentBytes = config.segmentBytes();
+  }
+
+  /** The size of new segments, in bytes: as configured, unless heads have outgrown that. */
+  public int segmentBytes() {
+    return segmentBytes;
+  }
+
+  /** The size of the next segment, in bytes. No later one is shorter while the head stays. */
+  public synchronized int nextBytes() {
+    return kept.isEmpty() ? segmentBytes : kept.element().bytes;
+  }
+
+  /**
+   * Adapts the size of new segments to a head of this length. Returns the files that no longer
+   * suit, which the caller deletes with {@link #deleteQuietly}.
+   */
+  List<Path> fitTo(int headBytes) {
+    // On a small disk, segments that cannot be made would stop the writes that short ones allow.
+    long affordable =
+        SegmentGrowth.isCrowded(nextBytes(), headBytes)
+            ? (freeBytes() - snapshotSpace()) / AFFORDABLE_SEGMENTS
+            : 0;
+    int bytes = SegmentGrowth.fit(config, segmentBytes, headBytes, affordable);
+    if (bytes != segmentBytes) {
+      LOG.info(
+          "{}: new segments have {} bytes, since each begins with {} bytes of group state",
+          config.directory(),
+          bytes,
+          headBytes);
+    }
+    List<Path> unsuited = new ArrayList<>();
+    synchronized (this) {
+      segmentBytes = bytes;
+      for (Kept file : List.copyOf(kept)) {
+        boolean isTooShort = file.bytes < bytes && !SegmentGrowth.isUsable(file.bytes, headBytes);
+        // A write may count on a file that holds the head, so there must be space for a longer one.
+        boolean mayGo = bytes <= affordable || file.bytes <= headBytes;
+        if (file.bytes > bytes || (isTooShort && mayGo)) {
+          kept.remove(file);
+          unsuited.add(file.path);
+        }
+      }
+    }
+    return unsuited;
   }
 
   /** Whether a file in the log's directory is one of these, of whichever process. */
@@ -103,8 +162,7 @@ public final class Spares {
   /** Whether a file of this length, in bytes, is worth keeping. */
   synchronized boolean hasRoomFor(int bytes) {
     int others = wanted || making ? 1 : 0;
-    return bytes == config.segmentBytes()
-        && kept.size() + others < config.spareSegments() + RESERVE;
+    return bytes == segmentBytes && kept.size() + others < config.spareSegments() + RESERVE;
   }
 
   /** A name that no file has. */
@@ -122,9 +180,9 @@ public final class Spares {
     return kept.size() <= RESERVE;
   }
 
-  /** The file that is to be a segment next; null if none stands ready. */
-  synchronized Kept next() {
-    return kept.peek();
+  /** The file that is to be a segment next; null if none stands ready, or it is too short. */
+  synchronized Kept next(long leastBytes) {
+    return nextBytes() < leastBytes ? null : kept.peek();
   }
 
   /** Takes out of those that are kept what {@link #next} gave. */
@@ -168,19 +226,24 @@ public final class Spares {
 
   private void makeWanted() {
     while (begin()) {
-      Path ready = null;
+      Kept ready = null;
       IOException problem = null;
       try {
-        requireSnapshotSpace(config.segmentBytes());
-        Spare spare = make(config.segmentBytes());
-        spare.file.close();
-        ready = spare.path;
+        ready = makeKept();
       } catch (IOException e) {
         problem = e;
       } finally {
         finished(ready, problem);
       }
     }
+  }
+
+  private Kept makeKept() throws IOException {
+    int bytes = segmentBytes;
+    requireSnapshotSpace(bytes);
+    Spare spare = make(bytes);
+    spare.file.close();
+    return new Kept(spare.path, 0, bytes);
   }
 
   private synchronized boolean begin() {
@@ -193,10 +256,15 @@ public final class Spares {
     return true;
   }
 
-  private synchronized void finished(Path ready, IOException problem) {
+  private synchronized void finished(Kept ready, IOException problem) {
     making = false;
     if (ready != null) {
-      kept.add(new Kept(ready, 0));
+      if (ready.bytes == segmentBytes) {
+        kept.add(ready);
+      } else {
+        // The size changed while it was made.
+        deleteQuietly(ready.path);
+      }
       wanted = isMissing();
     }
     note(problem);
@@ -219,10 +287,10 @@ public final class Spares {
     return isFull;
   }
 
-  /** How long a segment is that needs {@code bytes}: as configured, if that is enough. */
+  /** How long a segment is that needs {@code bytes}: as usual, if that is enough. */
   int bytesFor(long bytes) {
     long rounded = BatchBuffer.roundUp(bytes, config.sectorBytes());
-    return Math.toIntExact(Math.max(rounded, config.segmentBytes()));
+    return Math.toIntExact(Math.max(rounded, segmentBytes));
   }
 
   /**
@@ -232,8 +300,10 @@ public final class Spares {
    * @throws NoRoomException if it cannot be made now
    */
   public Spare take(int bytes) throws IOException {
-    if (bytes == config.segmentBytes() && awaitMade()) {
-      Spare spare = open(next());
+    Kept ready = bytes == segmentBytes && awaitMade() ? next(bytes) : null;
+    // The header that was planned says that the file was never used.
+    if (ready != null && ready.epoch == 0) {
+      Spare spare = open(ready);
       removeNext();
       return spare;
     }
@@ -245,7 +315,7 @@ public final class Spares {
       throw new NoRoomException(e);
     } finally {
       // A shorter file says nothing about the space for a whole segment.
-      if (problem != null || bytes >= config.segmentBytes()) {
+      if (problem != null || bytes >= segmentBytes) {
         note(problem);
       }
     }
@@ -260,10 +330,7 @@ public final class Spares {
     try {
       while (awaitFewerThan(count)) {
         hasMade = true;
-        requireSnapshotSpace(config.segmentBytes());
-        Spare spare = make(config.segmentBytes());
-        spare.file.close();
-        add(new Kept(spare.path, 0));
+        add(makeKept());
         note(null);
       }
       if (otherBytes > 0) {
@@ -288,9 +355,9 @@ public final class Spares {
     return kept.size() < count;
   }
 
-  /** How many files stand ready. */
-  public synchronized int count() {
-    return kept.size();
+  /** How long the files that stand ready are together, in bytes. */
+  public synchronized long readyBytes() {
+    return kept.stream().mapToLong(Kept::bytes).sum();
   }
 
   /** Whether no file stands ready, none is being made, and the disk has no space for one. */
@@ -300,7 +367,7 @@ public final class Spares {
         return false;
       }
     }
-    return freeBytes() < config.segmentBytes();
+    return freeBytes() < segmentBytes;
   }
 
   public long freeBytes() {
@@ -361,8 +428,7 @@ public final class Spares {
   }
 
   private long snapshotSpace() {
-    return Math.max(0, snapshotReserve - snapshotProgress.get())
-        + config.segmentBytes() / HEADROOM_SHARE;
+    return Math.max(0, snapshotReserve - snapshotProgress.get()) + segmentBytes / HEADROOM_SHARE;
   }
 
   /**
@@ -372,11 +438,9 @@ public final class Spares {
   public boolean isLow() {
     if (!isLowKnown) {
       isLowKnown = true;
-      long missing = (long) (RESERVE + 3 - count()) * config.segmentBytes();
+      long missing = (RESERVE + 3L) * segmentBytes - readyBytes();
       isLow =
-          snapshotReserve > 0
-              && logBytes > config.segmentBytes()
-              && freeBytes() < snapshotSpace() + missing;
+          snapshotReserve > 0 && logBytes > segmentBytes && freeBytes() < snapshotSpace() + missing;
     }
     return isLow;
   }
@@ -387,7 +451,7 @@ public final class Spares {
         throw new IOException("No space left on device: a snapshot is using the last of it");
       }
     }
-    if (snapshotReserve > 0 && logBytes >= (long) SHRINKABLE_SEGMENTS * config.segmentBytes()) {
+    if (snapshotReserve > 0 && logBytes >= (long) SHRINKABLE_SEGMENTS * segmentBytes) {
       requireFree(bytes, snapshotSpace());
     }
   }
@@ -477,7 +541,7 @@ public final class Spares {
     }
   }
 
-  private void deleteQuietly(Path path) {
+  void deleteQuietly(Path path) {
     try {
       config.fileSystem().delete(path);
     } catch (IOException e) {

@@ -23,6 +23,8 @@ public final class WriteSpace {
 
   private final WalConfig config;
 
+  private final int segmentBytes;
+
   /** What a new segment has for batches. */
   private final long capacity;
 
@@ -36,11 +38,14 @@ public final class WriteSpace {
    *
    * @param left what the current segment has for batches, in bytes
    * @param headBytes the length of its head
+   * @param segmentBytes the size of the next segments
    */
-  public WriteSpace(WalConfig config, long left, int headBytes, List<GroupWrite> writes) {
+  public WriteSpace(
+      WalConfig config, long left, int headBytes, int segmentBytes, List<GroupWrite> writes) {
     this.config = config;
     this.left = left;
-    this.capacity = config.segmentBytes() - 2L * config.sectorBytes() - headBytes;
+    this.segmentBytes = segmentBytes;
+    this.capacity = segmentBytes - 2L * config.sectorBytes() - headBytes;
     boolean hasCommands = false;
     for (int i = 0; i < writes.size(); i++) {
       hasCommands |= add(writes.get(i).persist());
@@ -57,7 +62,7 @@ public final class WriteSpace {
     return Math.min(config.segmentBytes() / COMPACTION_SHARE, MAX_COMPACTION_BYTES);
   }
 
-  /** How many segments of the configured size are needed. */
+  /** How many segments of the usual size are needed. */
   public int segments() {
     return segments;
   }
@@ -91,7 +96,7 @@ public final class WriteSpace {
     if (bodyBytes + bytes > config.batchBytes() || onDisk(bodyBytes + bytes) > left) {
       endBatch();
       if (onDisk(bytes) > Math.max(left, capacity)) {
-        oversizeBytes += onDisk(bytes) + config.segmentBytes() - capacity;
+        oversizeBytes += onDisk(bytes) + segmentBytes - capacity;
         left = 0;
         return;
       }

@@ -96,6 +96,20 @@ class LogCompatibilityIT {
   }
 
   @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_1)
+  void everyTombstoneSurvivesARollbackFromGrownSegments(Build release, @TempDir Path directory)
+      throws IOException {
+    String log = directory.toString();
+    assertThat(run(release, ManyTombstonesProgram.class, log)).containsExactly("0");
+    assertThat(run(Build.CURRENT, ManyTombstonesProgram.class, log)).containsExactly("10000");
+    assertThat(new LogInspector(WalConfig.of(directory)).inspect().segments())
+        .singleElement()
+        .matches(segment -> segment.bytes() == 8 * ManyTombstonesProgram.SEGMENT_BYTES);
+    assertThat(run(release, ManyTombstonesProgram.class, log)).containsExactly("20000");
+    assertThat(run(Build.CURRENT, ManyTombstonesProgram.class, log)).containsExactly("30000");
+  }
+
+  @ParameterizedTest
   @ValueSource(
       strings = {
         ",1=127.0.0.1:7001,2=127.0.0.1:7002,3=127.0.0.1:7003",
