@@ -28,6 +28,7 @@
     <module>maelstrom/harness</module>
     <module>examples/counter</module>
     <module>examples/ledger</module>
+    <module>examples/kv-client</module>
     <module>examples/kv</module>
     <module>examples/bench</module>
     <module>examples/distribution</module>
@@ -147,6 +148,11 @@
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>simulator</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>kv-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -34,6 +34,10 @@
       <artifactId>raft-transport-netty</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>kv-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
@@ -176,6 +180,10 @@
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
           <protocVersion>${protobuf.version}</protocVersion>
+          <!-- The server's own schemas import etcd's, which kv-client compiles. -->
+          <importPaths>
+            <importPath>${project.basedir}/../kv-client/src/main/protobuf</importPath>
+          </importPaths>
           <binaryMavenPlugins>
             <binaryMavenPlugin>
               <groupId>io.grpc</groupId>

@@ -29,7 +29,7 @@
     <!-- For its schema, which is etcd's: members are only known by it. -->
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>kv</artifactId>
+      <artifactId>kv-client</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -53,6 +53,20 @@
       <artifactId>maelstrom-node</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
+    </dependency>
+    <!-- Likewise. Only its POM, so that none of the server's jars is on the tests' class path. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>kv</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Plants mistakes in nodes. -->
     <dependency>

@@ -85,7 +85,7 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
-      <artifactId>kv</artifactId>
+      <artifactId>kv-client</artifactId>
       <scope>test</scope>
       <exclusions>
         <exclusion>

@@ -6,7 +6,7 @@
 #   set -euo pipefail
 #   self=...  # the script's path with symbolic links followed; copy the loop from balsa-kv
 #   . "$(dirname -- "$self")/lib.sh"
-#   balsa_build examples/kv raft-core raft-storage-wal raft-transport-netty
+#   balsa_build examples/kv examples/kv-client raft-core raft-storage-wal raft-transport-netty
 #   exec "$BALSA_JAVA" -cp "$(balsa_class_path examples/kv)" ...
 #
 # Sets:

@@ -62,6 +62,13 @@ class LayersTest {
   }
 
   @Test
+  void theKeyValueServerIsNotOnTheClassPath() {
+    assertThat(LayersTest.class.getResource("/dev/balsa/examples/kv/probe/Probe.class"))
+        .isNotNull();
+    assertThat(LayersTest.class.getResource("/dev/balsa/examples/kv/Main.class")).isNull();
+  }
+
+  @Test
   void packagesStaySmall() {
     Map<String, Long> files =
         CLASSES.stream()

@@ -22,7 +22,11 @@ class TroubleshootingPageTest {
         STRING_LITERAL
             .matcher(
                 Manual.sources(
-                    "examples/kv", "raft-core", "raft-storage-wal", "raft-transport-netty"))
+                    "examples/kv",
+                    "examples/kv-client",
+                    "raft-core",
+                    "raft-storage-wal",
+                    "raft-transport-netty"))
             .results()
             .map(MatchResult::group)
             .collect(Collectors.joining("\n"));

@@ -53,7 +53,7 @@ class ClusterScriptBuildTest {
   void keptBuildWithoutTheLauncherIsNotUsedForIt() throws IOException {
     jar("run", "dev/balsa/examples/kv/Main");
     assertThat(run("down").fails(1).err()).contains("the build failed");
-    jar("main", LAUNCHER);
+    jar("lib", LAUNCHER);
     assertThat(run("down").succeeds().out()).contains("target/main/*:");
   }
 
@@ -77,7 +77,7 @@ class ClusterScriptBuildTest {
   }
 
   private void jar(String directory, String type) throws IOException {
-    Path jar = file("examples/kv/target/" + directory + "/kv-1.jar");
+    Path jar = file("examples/kv/target/" + directory + "/kv-client-1.jar");
     try (ZipOutputStream out = new ZipOutputStream(Files.newOutputStream(jar))) {
       out.putNextEntry(new ZipEntry(type + ".class"));
     }

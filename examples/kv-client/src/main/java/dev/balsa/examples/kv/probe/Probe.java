@@ -2,7 +2,6 @@
 package dev.balsa.examples.kv.probe;
 
 import com.google.protobuf.ByteString;
-import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.KVGrpc;
 import dev.balsa.examples.kv.proto.MaintenanceGrpc;
@@ -164,7 +163,7 @@ public final class Probe {
   }
 
   private static boolean needsUser(StatusRuntimeException e) {
-    return KvError.USER_EMPTY.status().getDescription().equals(e.getStatus().getDescription());
+    return "etcdserver: user name is empty".equals(e.getStatus().getDescription());
   }
 
   /** With authentication enabled, Status needs a user and the metrics do not. */
