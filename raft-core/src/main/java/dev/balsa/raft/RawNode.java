@@ -91,23 +91,45 @@ public final class RawNode {
     readies.encodeState(sink);
   }
 
-  /**
-   * One unit of time has passed.
-   *
-   * @param nowNanos a monotonic clock's reading
-   */
-  public void tick(long nowNanos) {
-    tick(nowNanos, 1);
+  /** One unit of time has passed. */
+  public void tick() {
+    advance(1);
   }
 
   /**
-   * Several units of time have passed, as if {@link #tick(long)} had been called as often. With at
-   * most {@link #ticksUntilDue} of them, all but the last pass unnoticed, whatever their number.
+   * Several units of time have passed, as if {@link #tick()} had been called as often. With at most
+   * {@link #ticksUntilDue} of them, all but the last pass unnoticed, whatever their number.
    *
-   * @param nowNanos a monotonic clock's reading
    * @param ticks at least 1
    */
+  public void advance(int ticks) {
+    advance(0, ticks);
+  }
+
+  /**
+   * Like {@link #tick()}.
+   *
+   * @param nowNanos a monotonic clock's reading, which only the trace receives
+   * @deprecated use {@link #tick()}
+   */
+  @Deprecated
+  public void tick(long nowNanos) {
+    advance(nowNanos, 1);
+  }
+
+  /**
+   * Like {@link #advance(int)}.
+   *
+   * @param nowNanos a monotonic clock's reading, which only the trace receives
+   * @param ticks at least 1
+   * @deprecated use {@link #advance(int)}
+   */
+  @Deprecated
   public void tick(long nowNanos, int ticks) {
+    advance(nowNanos, ticks);
+  }
+
+  private void advance(long nowNanos, int ticks) {
     if (ticks < 1) {
       throw new IllegalArgumentException(ticks + " ticks");
     }
@@ -120,8 +142,8 @@ public final class RawNode {
   /**
    * After how many ticks this member may have something to do of its own accord: an election, a
    * heartbeat, a deadline. A host may let that many go by and make up for them by one {@link
-   * #tick(long, int)}. Every other input may change the answer, and must find the ticks that went
-   * by before it made up for.
+   * #advance(int)}. Every other input may change the answer, and must find the ticks that went by
+   * before it made up for.
    *
    * @return at least 1
    */

@@ -94,7 +94,7 @@ class ReadyContractTest {
   void anIdleNodeHasNothingToSay() {
     TestNode node = follower();
     assertThat(node.raw().hasReady()).isFalse();
-    node.raw().tick(0);
+    node.raw().tick();
     assertThat(node.raw().hasReady()).isFalse();
   }
 
@@ -617,7 +617,7 @@ class ReadyContractTest {
     RecoveredLog none = new RecoveredLog(HardState.EMPTY, null, 1, 0, List.of(), List.of());
     RawNode outsider = new RawNode(config, none, 0);
     for (int i = 0; i < 100; i++) {
-      outsider.tick(0);
+      outsider.tick();
     }
     outsider.campaign();
     assertThat(outsider.status().role()).isEqualTo(RoleType.FOLLOWER);

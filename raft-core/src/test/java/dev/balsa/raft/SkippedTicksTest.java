@@ -43,7 +43,7 @@ class SkippedTicksTest {
 
     void tick(List<Message> wire) {
       int due = skipping.ticksUntilDue();
-      patient.tick(0);
+      patient.tick();
       skipped++;
       if (skipped == due) {
         catchUp();
@@ -56,7 +56,7 @@ class SkippedTicksTest {
 
     private void catchUp() {
       if (skipped > 0) {
-        skipping.tick(0, skipped);
+        skipping.advance(skipped);
         skipped = 0;
       }
     }
@@ -159,9 +159,9 @@ class SkippedTicksTest {
     Twins twins = new Twins(config);
     twins.compare(new ArrayList<>());
     for (int i = 0; i < 57; i++) {
-      twins.patient.tick(0);
+      twins.patient.tick();
     }
-    twins.skipping.tick(0, 57);
+    twins.skipping.advance(57);
     twins.compare(new ArrayList<>());
     assertThat(twins.patient.status().hardState().term()).isZero();
   }
@@ -179,7 +179,7 @@ class SkippedTicksTest {
   void timeDoesNotStandStillOrGoBack() {
     RaftConfig config = RaftConfig.builder(TestNode.memberId(1)).build();
     RawNode node = new Twins(config).patient;
-    assertThatThrownBy(() -> node.tick(0, 0)).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> node.tick(0, -1)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> node.advance(0)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> node.advance(-1)).isInstanceOf(IllegalArgumentException.class);
   }
 }

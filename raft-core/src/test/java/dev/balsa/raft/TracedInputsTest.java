@@ -46,7 +46,7 @@ class TracedInputsTest {
     List<byte[]> commands = List.of(new byte[1]);
     RequestId request = new RequestId(1, 1);
     Route route = new Route(TestNode.memberId(2), TestNode.memberId(1));
-    heard(TraceEvent.Ticked.class, node -> node.tick(7));
+    heard(TraceEvent.Ticked.class, RawNode::tick);
     heard(
         TraceEvent.Received.class,
         node -> node.step(new Heartbeat(route, 1, EntryId.ZERO, 0, true)));
@@ -70,5 +70,21 @@ class TracedInputsTest {
     heard(TraceEvent.SnapshotFetched.class, node -> node.onSnapshotFailed(EntryId.ZERO));
     FetchRequest fetch = new FetchRequest(2, new IndexRange(1, 1), 1);
     heard(TraceEvent.Fetched.class, node -> node.onFetched(fetch, List.of()));
+  }
+
+  @Test
+  @SuppressWarnings("deprecation")
+  void deprecatedTicksStillPassTheirTimeToTheTrace() {
+    List<TraceEvent> events = new ArrayList<>();
+    RawNode node =
+        new RawNode(
+            RaftConfig.builder(TestNode.memberId(1)).build(),
+            RecoveredLog.fresh(START),
+            0,
+            events::add);
+    node.tick(7);
+    node.tick(9, 2);
+    assertThat(events)
+        .containsSubsequence(new TraceEvent.Ticked(7, 1), new TraceEvent.Ticked(9, 2));
   }
 }

@@ -21,9 +21,9 @@ import java.util.List;
  * @param transferee the member that leadership is being handed to, 0 if none
  * @param membership the configuration in force
  * @param progress a leader's view of each other member, ascending by id; empty otherwise
- * @param snapshotFailures how many snapshots in a row this member has failed to write; 0 after one
- *     succeeds. While it is above 0 the log is not compacted. Always 0 in the status of a {@code
- *     RawNode}, which writes no snapshots
+ * @param snapshotFailures how many snapshots, or checkpoints for a follower, this member has failed
+ *     to write in a row; 0 after one succeeds. While snapshots fail the log is not compacted.
+ *     Always 0 in the status of a {@code RawNode}, which writes no snapshots
  * @param foundingConflict empty, unless this member has recently met another {@link Founding} of
  *     its group: then one line for the operator, with the remedy. Always empty in the status of a
  *     {@code RawNode}

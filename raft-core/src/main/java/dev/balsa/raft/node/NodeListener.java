@@ -59,7 +59,7 @@ public interface NodeListener {
   /** A snapshot taken here is durable, and the log was compacted below it. */
   default void onSnapshotTaken(long group, SnapshotMetadata snapshot) {}
 
-  /** A leader's snapshot has replaced log and state. */
+  /** A leader's snapshot has replaced log and state. Not called if the restore fails. */
   default void onSnapshotInstalled(long group, SnapshotMetadata snapshot) {}
 
   /**

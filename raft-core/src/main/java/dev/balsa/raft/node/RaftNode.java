@@ -417,8 +417,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * Has this member's state machine restored from a snapshot of the leader's, because what it holds
    * itself is damaged. Completes when the leader will be asked, which takes one, if need be; {@link
    * NodeListener#onSnapshotInstalled} tells when it is here. From the call on the state machine
-   * gets no commands until then; the log, and its part in commits, goes on. Reads here wait; {@link
-   * #readLocally} and {@link #takeSnapshot} are refused.
+   * gets no commands until then; the log, and its part in commits, goes on. Reads here wait, and
+   * are refused with {@code RESTORING} if their time is over first; {@link #readLocally} and {@link
+   * #takeSnapshot} are refused at once.
    *
    * <p>Fails with {@link RefusedException} if this member leads, or nobody does. Should it come to
    * lead meanwhile, it hands over to a member that needs no snapshot itself; if there is none, its

@@ -24,6 +24,7 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Sleep;
 import dev.balsa.raft.message.StartNotice;
+import dev.balsa.raft.message.TimeoutNow;
 
 /** Tells what a message of one type says beyond its type, route and term. */
 interface MessageState {
@@ -90,7 +91,7 @@ interface MessageState {
             sink.put(response.snapshot());
             sink.put(response.accepted());
           };
-      case TIMEOUT_NOW -> (message, sink) -> {};
+      case TIMEOUT_NOW -> (message, sink) -> sink.put(((TimeoutNow) message).isPinned());
       case READ_INDEX -> (message, sink) -> sink.put(((ReadIndex) message).request());
       case READ_INDEX_RESPONSE ->
           (message, sink) -> {

@@ -123,7 +123,7 @@ public sealed interface TraceEvent {
 
   // ---------------------------------------------------------------- local inputs
 
-  /** Time passed; {@code nowNanos} is what the host's monotonic clock said. */
+  /** Time passed; {@code nowNanos} is what the host's monotonic clock said, or 0. */
   record Ticked(long nowNanos, int ticks) implements TraceEvent {}
 
   /** Commands were proposed here. */

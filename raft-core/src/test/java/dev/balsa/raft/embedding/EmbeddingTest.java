@@ -41,7 +41,7 @@ class EmbeddingTest {
     int accepted = 0;
     for (int tick = 0; tick < 100; tick++) {
       for (SmallMember member : cluster.values()) {
-        member.tick(tick * 100_000_000L);
+        member.tick();
         accepted += member.propose("tick " + tick).isAccepted() ? 1 : 0;
       }
       while (!wire.isEmpty()) {

@@ -37,8 +37,8 @@ final class SmallMember {
   }
 
   /** Time passes. */
-  void tick(long nowNanos) {
-    raft.tick(nowNanos);
+  void tick() {
+    raft.tick();
     turn();
   }
 

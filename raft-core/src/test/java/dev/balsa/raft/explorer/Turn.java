@@ -192,7 +192,7 @@ final class Turn {
       }
       case APPLY -> node.onApplied(batches.poll());
       case CAMPAIGN -> node.campaign();
-      case TICK -> node.tick(0);
+      case TICK -> node.tick();
       case PROPOSE ->
           propose(
               bounds.hasFoundingIds()

@@ -119,7 +119,7 @@ class ForgedMessagesTest {
 
   private static void local(TestNode node, Dice dice, int turn) {
     switch (dice.below(9)) {
-      case 0 -> node.raw().tick(0);
+      case 0 -> node.raw().tick();
       case 1 -> node.raw().propose(List.of(new byte[dice.below(100)]));
       case 2 -> node.raw().readIndex(new RequestId(1, turn));
       case 3 -> node.raw().campaign();

@@ -128,7 +128,7 @@ final class FuzzRun {
 
   private void act(TestNode node, int throwOf) {
     if (throwOf < 590) {
-      node.raw().tick(0);
+      node.raw().tick();
     } else if (throwOf < 740) {
       node.completeWrites(1 + dice.below(3));
     } else if (throwOf < 800) {

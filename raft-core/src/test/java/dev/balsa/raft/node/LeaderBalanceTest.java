@@ -14,6 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Leaders spread over hosts. An election timeout, and so a round, is 10 ticks. */
 @SuppressWarnings("FutureReturnValueIgnored") // the effects are asserted
 class LeaderBalanceTest {
+  /** Five minutes. */
+  private static final int PIN_TICKS = 3_000;
+
   private TestCluster cluster;
 
   private void start(int hosts, int groups, boolean balance) {
@@ -42,6 +45,12 @@ class LeaderBalanceTest {
   private void moveAllTo(long host) {
     leaders().forEach(node -> node.transferLeadership(host));
     cluster.settle();
+  }
+
+  /** Leaves an imbalance that the balancer may correct from the next tick on. */
+  private void pileUpOn(long host) {
+    moveAllTo(host);
+    cluster.tick(PIN_TICKS - 1);
   }
 
   private void change(LongFunction<MembershipChange> byGroup) {
@@ -128,7 +137,7 @@ class LeaderBalanceTest {
   @Test
   void movesStartSlowlyAndOneMoreLeaderIsNoImbalance() {
     start(3, 100, true);
-    moveAllTo(1);
+    pileUpOn(1);
     cluster.tickUntil(() -> counts().get(0) < 100);
     assertThat(counts()).containsExactly(84, 8, 8);
     cluster.tick(40);
@@ -139,7 +148,7 @@ class LeaderBalanceTest {
   @Test
   void theOthersEvenOutWhileOneHostIsSilent() {
     start(3, 30, true);
-    moveAllTo(1);
+    pileUpOn(1);
     cluster.network.dropSilently(3, 1);
     cluster.network.dropSilently(3, 2);
     cluster.tick(200);
@@ -195,9 +204,41 @@ class LeaderBalanceTest {
     start(4, 48, true);
     change(group -> MembershipChange.none().remove(1 + group % 4));
     cluster.tick(50);
-    moveAllTo(1);
+    pileUpOn(1);
     cluster.tick(150);
     assertThat(counts()).containsExactly(12, 12, 12, 12);
     assertStable();
+  }
+
+  @Test
+  void explicitTransfersAreLeftAloneForFiveMinutes() {
+    start(3, 30, true);
+    moveAllTo(1);
+    long before = terms();
+    cluster.tick(PIN_TICKS - 1);
+    assertThat(terms()).isEqualTo(before);
+    assertThat(counts()).containsExactly(30, 0, 0);
+    cluster.tick(60);
+    assertThat(counts()).containsExactly(10, 10, 10);
+  }
+
+  @Test
+  void aDrainedHostGetsNoOtherGroupsInTheirPlace() {
+    start(3, 30, true);
+    led(cluster.member(1)).forEach(node -> node.transferLeadership(2 + node.group() % 2));
+    cluster.settle();
+    assertStable();
+    assertThat(counts()).containsExactly(0, 15, 15);
+  }
+
+  @Test
+  void leadersOfAClosingHostAreNotPinned() {
+    start(3, 30, true);
+    cluster.member(1).host.shutdown();
+    cluster.tick(20);
+    cluster.crash(1);
+    cluster.start(1);
+    cluster.tick(80);
+    assertThat(counts()).containsExactly(10, 10, 10);
   }
 }

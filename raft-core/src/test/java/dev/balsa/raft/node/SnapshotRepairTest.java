@@ -110,7 +110,7 @@ class SnapshotRepairTest {
       CompletableFuture<?> unused = member.node().restoreFromLeader();
     }
     member.held.add("apply");
-    cluster.tickUntil(() -> !member.installed.isEmpty());
+    cluster.tickUntil(() -> member.status().snapshotIndex() > 0);
     member.disk.snapshots().corruptAll();
     member.held.clear();
     members.write(1);
@@ -118,6 +118,7 @@ class SnapshotRepairTest {
     assertThat(member.disk.snapshots().countSetAside()).isOne();
     assertThat(member.machine().restores).isOne();
     assertThat(member.repairs.get(0).description()).contains("is corrupt", "fetching it again");
+    assertThat(member.installed).hasSize(1);
 
     members.restart(member);
     members.awaitHealthy();

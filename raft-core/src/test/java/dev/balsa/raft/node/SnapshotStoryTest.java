@@ -238,16 +238,18 @@ class SnapshotStoryTest {
     propose(30);
     cluster.start(lagging.id);
     lagging.held.add("apply");
-    cluster.tickUntil(() -> lagging.installed.size() == 1);
+    cluster.tickUntil(() -> lagging.status().snapshotIndex() > 0);
+    long first = lagging.status().snapshotIndex();
     cluster.cutOff(lagging.id);
     awaitMissed(lagging);
     propose(30);
     cluster.network.healAll();
-    cluster.tickUntil(() -> lagging.status().snapshotIndex() > lagging.installed.get(0).index());
+    cluster.tickUntil(() -> lagging.status().snapshotIndex() > first);
     propose(3);
     lagging.held.clear();
     cluster.tickUntil(() -> lagging.machine().commands().size() == 63);
     assertThat(lagging.machine().restores).isEqualTo(2);
+    assertThat(lagging.installed).hasSize(2);
   }
 
   /** Its state is viewed in one turn, and the log begins behind that in the next. */

@@ -164,7 +164,7 @@ class StateFieldsTest {
   void aSinkWithoutTimeSeesNoTicks() {
     RawNode node = TestNode.member(1, 3).start().raw();
     RawNode later = node.copy();
-    later.tick(0);
+    later.tick();
     assertThat(NumberSink.encodingOf(later, false)).isEqualTo(NumberSink.encodingOf(node, false));
     assertThat(NumberSink.encodingOf(later, true)).isNotEqualTo(NumberSink.encodingOf(node, true));
   }

@@ -279,7 +279,7 @@ public final class CoreCluster {
   public CoreCluster tick(long id, int ticks) {
     TestNode node = nodes.get(id);
     for (int i = 0; i < ticks && node.isUp(); i++) {
-      node.raw().tick(0);
+      node.raw().tick();
       settleNode(node);
     }
     return this;

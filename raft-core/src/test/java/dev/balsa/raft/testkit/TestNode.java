@@ -346,7 +346,7 @@ public final class TestNode {
 
   public TestNode tick(int ticks) {
     for (int i = 0; i < ticks; i++) {
-      raw.tick(0);
+      raw.tick();
       settle();
     }
     return this;

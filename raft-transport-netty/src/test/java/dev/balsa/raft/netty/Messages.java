@@ -75,7 +75,7 @@ final class Messages {
       case HEARTBEAT_RESPONSE -> new HeartbeatResponse(route, term, anyLong(), flag(), anyLong());
       case INSTALL_SNAPSHOT -> new InstallSnapshot(route, term, snapshot());
       case INSTALL_SNAPSHOT_RESPONSE -> new InstallSnapshotResponse(route, term, id(), flag());
-      case TIMEOUT_NOW -> new TimeoutNow(route, term);
+      case TIMEOUT_NOW -> new TimeoutNow(route, term, flag());
       case READ_INDEX -> new ReadIndex(route, term, request());
       case READ_INDEX_RESPONSE ->
           new ReadIndexResponse(route, term, request(), anyLong(), flag() ? refusal() : null);

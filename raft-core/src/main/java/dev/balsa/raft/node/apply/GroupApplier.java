@@ -65,8 +65,6 @@ public final class GroupApplier<R> {
 
   private long restoredBytes;
 
-  private Runnable restored;
-
   public GroupApplier(
       HostContext context, ApplyWorker worker, GroupHealth health, StateMachine<R> machine) {
     this.context = context;
@@ -275,7 +273,7 @@ public final class GroupApplier<R> {
     }
     context.metrics.snapshotsInstalled.add(1);
     long bytes = restoredBytes;
-    restored = () -> onRestored.accept(bytes);
+    group.post(() -> onRestored.accept(bytes));
     onAppliedTo(snapshot.index());
     servePark();
   }
@@ -371,10 +369,6 @@ public final class GroupApplier<R> {
   /** Tells the loop how far this is; once for all that was done in a turn. */
   void report() {
     isReportDue = false;
-    if (restored != null) {
-      group.post(restored);
-      restored = null;
-    }
     reportApplied();
   }
 

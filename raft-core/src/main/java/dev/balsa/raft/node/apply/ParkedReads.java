@@ -2,7 +2,7 @@
 package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.Refusal;
-import dev.balsa.raft.model.SoftState;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
@@ -19,18 +19,15 @@ import org.jspecify.annotations.NullMarked;
 public final class ParkedReads implements GroupPart {
   private final HostContext context;
   private final GroupHandle group;
+  private final GroupCore core;
   private final GroupApplier<?> applier;
-  private long leader;
 
-  public ParkedReads(HostContext context, GroupHandle group, GroupApplier<?> applier) {
+  public ParkedReads(
+      HostContext context, GroupHandle group, GroupCore core, GroupApplier<?> applier) {
+    this.core = core;
     this.context = context;
     this.group = group;
     this.applier = applier;
-  }
-
-  @Override
-  public void onSoftState(SoftState before, SoftState now) {
-    leader = now.leader();
   }
 
   @Override
@@ -41,7 +38,7 @@ public final class ParkedReads implements GroupPart {
   @Override
   public void onTick(long now) {
     if (applier.hasParkedReads()) {
-      Refusal refusal = Refusals.timedOut(context.options, leader);
+      Refusal refusal = Refusals.readExpired(context.options, core);
       group.applies().add(Task.of(() -> applier.expireReads(now, refusal)));
     }
   }

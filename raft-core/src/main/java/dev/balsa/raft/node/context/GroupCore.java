@@ -40,6 +40,7 @@ public final class GroupCore {
   private boolean isCollecting;
 
   private boolean isStatusOld;
+  private boolean wasRestoreRequested;
 
   /** The caller must not use {@code raw} afterwards. */
   public GroupCore(RawNode raw) {
@@ -64,6 +65,7 @@ public final class GroupCore {
     return raw.hasReady() ? raw.readyNoCopy() : null;
   }
 
+  @SuppressWarnings("deprecation") // a host's trace has always had the clock's reading
   public void tick(long nowNanos, int ticks) {
     raw.tick(nowNanos, ticks);
   }
@@ -129,7 +131,10 @@ public final class GroupCore {
   }
 
   public @Nullable Refusal restoreFromLeader() {
-    return input().restoreFromLeader();
+    boolean wasLost = raw.isRestoring() && !wasRestoreRequested;
+    Refusal refusal = input().restoreFromLeader();
+    wasRestoreRequested |= refusal == null && !wasLost;
+    return refusal;
   }
 
   public void hastenElection() {
@@ -172,6 +177,7 @@ public final class GroupCore {
   }
 
   public void onStateLost() {
+    wasRestoreRequested = false;
     input().onStateLost();
   }
 
@@ -225,12 +231,24 @@ public final class GroupCore {
     return raw.isCaughtUp(peer);
   }
 
-  public boolean isRepairing(long peer) {
-    return raw.isRepairing(peer);
+  /** Whether this member leads, and a follower that answers needs its snapshot. */
+  public boolean isSnapshotNeeded() {
+    return raw.snapshotWantedAt() > 0
+        || raw.status().progress().stream()
+            .filter(Status.PeerProgress::active)
+            // A follower whose database is lost goes on replicating while it fetches.
+            .anyMatch(peer -> peer.state().equals("snapshot") || raw.isRepairing(peer.id()));
   }
 
   public boolean isRestoring() {
     return raw.isRestoring();
+  }
+
+  /**
+   * Whether the state is lost or out of date, as opposed to being replaced at the user's request.
+   */
+  public boolean isStateLost() {
+    return raw.hasLostEntries() || (raw.isRestoring() && !wasRestoreRequested);
   }
 
   public boolean isAbstaining() {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * the clients' requests
  * beforeTick
  * if the core or a part is due: the core's tick, then onTick
- * the Ready is carried out: onSoftState
+ * the Ready is carried out: takeOutgoing, onSoftState
  * if the status may have changed: onStatus
  * afterIteration
  * </pre>
@@ -56,6 +56,14 @@ public interface GroupPart {
 
   /** Also called before {@link #dueTick}, when the core or another part is due. */
   default void onTick(long now) {}
+
+  /**
+   * Sees a message of the core that need not wait for the disk. Returns true if this part has sent
+   * or dropped it.
+   */
+  default boolean takeOutgoing(Message message) {
+    return false;
+  }
 
   /** This member's role or leader has changed. */
   default void onSoftState(SoftState before, SoftState now) {}

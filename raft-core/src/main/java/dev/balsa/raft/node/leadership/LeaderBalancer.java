@@ -69,7 +69,15 @@ public final class LeaderBalancer {
     int score;
   }
 
-  private record Place(IdSet candidates, long leader, IdSet silent) {}
+  /**
+   * What a group reports.
+   *
+   * @param leader 0 for none
+   * @param countedFor the leader, or the former one while the leadership is {@linkplain LeaderPin
+   *     pinned}
+   * @param silent the peers that do not answer, if the group is counted for this host
+   */
+  record Place(IdSet candidates, long leader, long countedFor, IdSet silent) {}
 
   private final HostContext context;
   private final long self;
@@ -94,20 +102,14 @@ public final class LeaderBalancer {
 
   // ---------------------------------------------------------------- what the groups report
 
-  /**
-   * The group has these candidates and this leader now; 0 for none.
-   *
-   * @param silent the peers that do not answer, if this host leads
-   */
-  synchronized void update(Group group, IdSet candidates, long leader, IdSet silent) {
-    Place place = new Place(candidates, leader, silent);
+  synchronized void update(Group group, Place place) {
     Place before = places.put(group, place);
     count(group, place, 1);
     if (before != null) {
       count(group, before, -1);
     }
-    Pool pool = pools.get(candidates);
-    if (pool != null && leader == self) {
+    Pool pool = pools.get(place.candidates);
+    if (pool != null && place.countedFor == self) {
       pool.own.add(group);
     }
   }
@@ -125,11 +127,11 @@ public final class LeaderBalancer {
       return;
     }
     Pool pool = pools.computeIfAbsent(place.candidates, Pool::new);
-    add(pool.counts, place.leader, change);
+    add(pool.counts, place.countedFor, change);
     for (long peer : place.silent.toArray()) {
       add(pool.silent, peer, change);
     }
-    if (place.leader == self && change < 0) {
+    if (place.countedFor == self && change < 0) {
       pool.own.remove(group);
     }
     pool.size += change;

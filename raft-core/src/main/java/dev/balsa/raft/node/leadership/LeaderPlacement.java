@@ -9,16 +9,18 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.leadership.LeaderBalancer.Place;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The leadership transfers that one group makes unasked: to a voter of higher priority, for the
- * {@link LeaderBalancer}, and when it stops.
+ * {@link LeaderBalancer}, when it cannot give a follower a snapshot, and when it stops.
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
@@ -33,8 +35,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     /** Whether a membership change is in progress, which a transfer would fail. */
     boolean isReconfiguring();
 
-    /** Starts a transfer; returns null, or why not. */
-    @Nullable Refusal handOver(long target, String cause);
+    /** Starts a transfer, {@linkplain LeaderPin pinned} or not; returns null, or why not. */
+    @Nullable Refusal handOver(long target, boolean isPinned, String cause);
   }
 
   /** For how many election timeouts a target has to keep leadership that was balanced to it. */
@@ -45,6 +47,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private final GroupCore core;
   private final Requests requests;
   private final LeaderBalancer balancer;
+  private final LeaderPin pin;
+  private final BooleanSupplier cannotServeSnapshot;
   private final long self;
   private final long electionTicks;
   private final CommitAge commits;
@@ -60,14 +64,13 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** The voters of the highest priority. */
   private IdSet candidates = IdSet.EMPTY;
 
-  /** The leader that the balancer counts this group for. */
-  private long counted;
-
-  /** The peers that the balancer counts as not answering. */
-  private IdSet silent = IdSet.EMPTY;
+  /** What the balancer knows of this group. */
+  private Place place = new Place(IdSet.EMPTY, 0, 0, IdSet.EMPTY);
 
   /** Whether this member leads although a voter of higher priority answers. */
   private boolean isOutranked;
+
+  private boolean isLeader;
 
   private long nextCheck;
 
@@ -82,7 +85,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       GroupHandle group,
       GroupCore core,
       Requests requests,
-      LeaderBalancer balancer) {
+      LeaderBalancer balancer,
+      LeaderPin pin,
+      BooleanSupplier cannotServeSnapshot) {
+    this.pin = pin;
+    this.cannotServeSnapshot = cannotServeSnapshot;
     this.context = context;
     this.group = group;
     this.core = core;
@@ -96,11 +103,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** Called after each turn that may have changed the leader or the configuration. */
   @Override
   public void onStatus(Status status) {
-    IdSet before = candidates;
+
     if (!status.membership().equals(membership)) {
       onMembership(status.membership());
     }
     commits.onCommit(status.hardState().commit(), group.ticks());
+    isLeader = status.leader() == self;
     // Not while they are all silent: a sleeping group would be polled until one of them returns.
     isOutranked =
         status.leader() == self
@@ -116,12 +124,13 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       // During the election too, or the next round would send another group in its place.
       leader = leader == 0 && !hasTargetLed ? target : leader;
     }
-    IdSet silentNow =
-        leader == self && context.options.balanceLeaders() ? silentPeers(status) : IdSet.EMPTY;
-    if (leader != counted || !candidates.equals(before) || !silentNow.equals(silent)) {
-      counted = leader;
-      silent = silentNow;
-      balancer.update(this, candidates, leader, silent);
+    long countedFor = leader == self && pin.formerLeader() != 0 ? pin.formerLeader() : leader;
+    IdSet silent =
+        countedFor == self && context.options.balanceLeaders() ? silentPeers(status) : IdSet.EMPTY;
+    Place now = new Place(candidates, leader, countedFor, silent);
+    if (!now.equals(place)) {
+      place = now;
+      balancer.update(this, now);
     }
   }
 
@@ -169,10 +178,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   @Override
   public long dueTick() {
-    return isOutranked ? nextCheck : Long.MAX_VALUE;
+    return isOutranked || (isLeader && cannotServeSnapshot.getAsBoolean()) ? nextCheck : NEVER;
   }
 
-  /** Transfers to the voter of the highest priority that has been healthy for long enough. */
   @Override
   public void onTick(long now) {
     if (now < dueTick()) {
@@ -180,6 +188,29 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     nextCheck = now + electionTicks / 2;
     Status status = core.status();
+    boolean isSnapshotNeeded = core.isSnapshotNeeded();
+    if (isSnapshotNeeded && cannotServeSnapshot.getAsBoolean()) {
+      transferForSnapshot(status, now);
+    } else if (isOutranked && !(isSnapshotNeeded && pin.formerLeader() != 0)) {
+      // The member of higher priority may be the one that could not serve the snapshot.
+      transferForPriority(status, now);
+    }
+  }
+
+  /** No member knows which other can, so leadership goes around in the order of the ids. */
+  private void transferForSnapshot(Status status, long now) {
+    status.progress().stream()
+        .map(Status.PeerProgress::id)
+        .filter(id -> isFit(status, id) && !backoff(id).isPausing(now))
+        .min((a, b) -> Long.compareUnsigned(a - self, b - self))
+        .ifPresent(
+            id ->
+                maybeTransfer(
+                    status, id, true, "a follower needs a snapshot that this member cannot make"));
+  }
+
+  /** Transfers to the voter of the highest priority that has been healthy for long enough. */
+  private void transferForPriority(Status status, long now) {
     long best = self;
     for (Status.PeerProgress peer : status.progress()) {
       long id = peer.id();
@@ -191,7 +222,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         best = id;
       }
     }
-    if (best != self && maybeTransfer(status, best, "that member has a higher priority")) {
+    if (best != self && maybeTransfer(status, best, false, "that member has a higher priority")) {
       healthySince.remove(best);
     }
   }
@@ -207,10 +238,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     group.touch();
     Status status = core.status();
     boolean isStarted =
-        candidates.contains(peer)
+        pin.formerLeader() == 0
+            && candidates.contains(peer)
             && isFit(status, peer)
             && !backoff(peer).isPausing(group.ticks())
-            && maybeTransfer(status, peer, "leaders are being balanced");
+            && maybeTransfer(status, peer, false, "leaders are being balanced");
     balancer.onAttempt(candidates, peer, isStarted);
     if (isStarted) {
       target = peer;
@@ -237,7 +269,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
                     .thenComparingLong(Status.PeerProgress::match))
             .map(Status.PeerProgress::id)
             .orElse(0L);
-    requests.handOver(chosen, cause);
+    requests.handOver(chosen, false, cause);
     // At once, so that the next group sees it counted.
     onStatus(core.status());
   }
@@ -263,12 +295,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     return backoffs.computeIfAbsent(peer, id -> new TransferBackoff(electionTicks));
   }
 
-  private boolean maybeTransfer(Status status, long peer, String cause) {
+  private boolean maybeTransfer(Status status, long peer, boolean isPinned, String cause) {
     if (context.state.closing
         || status.transferee() != 0
         || status.membership().isJoint()
         || requests.isReconfiguring()
-        || requests.handOver(peer, cause) != null) {
+        || requests.handOver(peer, isPinned, cause) != null) {
       return false;
     }
     backoff(peer).onEvent(group.ticks());

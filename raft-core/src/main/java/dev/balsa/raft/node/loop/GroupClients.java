@@ -176,7 +176,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
         transfer,
         isGone()
             ? gone()
-            : guarded(transfer, () -> handOver(transfer.target, "transferLeadership was called")));
+            : guarded(
+                transfer, () -> handOver(transfer.target, true, "transferLeadership was called")));
   }
 
   private void onChange(MembershipRequest request) {
@@ -212,11 +213,15 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
 
   /** Hands leadership over; null if begun. During a transfer nothing is appended. */
   @Override
-  public Refusal handOver(long target, String cause) {
+  public Refusal handOver(long target, boolean isPinned, String cause) {
     parts.events().onTransfer(cause);
     // What was asked before goes before.
     proposer.flush();
-    return core.transferLeadership(target);
+    Refusal refusal = core.transferLeadership(target);
+    if (refusal == null) {
+      parts.pin().onTransfer(isPinned);
+    }
+    return refusal;
   }
 
   @Override

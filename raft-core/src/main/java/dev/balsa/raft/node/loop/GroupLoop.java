@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.durable.CheckpointServer;
+import dev.balsa.raft.node.leadership.LeaderPin;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
 import dev.balsa.raft.node.leadership.LeaderTerm;
 import dev.balsa.raft.node.peers.GroupAccess;
@@ -58,7 +59,7 @@ import java.util.stream.Stream;
  *
  * @param <R> what applying a command results in
  */
-public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
+public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, ReadyWork.Listener {
   /** How much of each kind a group takes in one turn. */
   private static final int MAX_PER_TURN = 1_024;
 
@@ -115,7 +116,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
     this.core = core;
     this.applier = applier;
     PeerDirectory peers = host.peers();
-    GroupReplacement replacement = new GroupReplacement(context, this, core, log, gate::onLoss);
+    GroupReplacement replacement =
+        new GroupReplacement(context, this, core, peers, log, gate::onLoss);
     this.status = core.status();
     this.clock = new GroupClock(context, host, core);
     this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
@@ -125,16 +127,17 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
         new GroupRepair(context, this, core, snapshots, install, host.log(), peers.reports());
     this.self = new SelfRemoval(context, this, core, log);
     this.events = new GroupEventLog(status, () -> core.firstCorruptIndex() != 0);
-    GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, events);
+    LeaderPin pin = new LeaderPin(context, this, core);
+    GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, pin, events);
     this.clients = new GroupClients<>(context, shared, peers.reports(), host.leaderLinks());
     this.sleep =
         new GroupSleep(context, this, core, clock, host.hostLinks(), clients::isProbeAnswer);
-    ColdReads coldReads = new ColdReads(context, this, core, retries, repair::checkEntries);
-    this.work =
-        new ReadyWork<>(
-            context, shared, clients, install, coldReads, replacement, peers, this::onSoftState);
+    ColdReads coldReads = new ColdReads(context, this, core, retries, this::checkEntries);
+    this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, this);
     this.firstElection = host.pacer().new Ticket(this, core, clock);
-    this.placement = new LeaderPlacement(context, this, core, clients, host.balancer());
+    this.placement =
+        new LeaderPlacement(
+            context, this, core, clients, host.balancer(), pin, snapshots::cannotServe);
     this.leaderTerm = new LeaderTerm(this, context.listener);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
@@ -153,10 +156,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
                 new PeerUpdates(peers),
                 clients,
                 replacement,
+                pin,
                 placement,
                 new FoundingLevel(
                     context, peers.reports(), core, status, applier.durable() != null),
-                new ParkedReads(context, this, applier),
+                new ParkedReads(context, this, core, applier),
                 leaderTerm)
             .filter(Objects::nonNull)
             .toArray(GroupPart[]::new);
@@ -498,13 +502,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
         core.pollStatusChange()
             || now != null
             || isStatusAsked
-            || status.snapshotFailures() != snapshots.failures();
+            || status.snapshotFailures() != snapshots.allFailures();
     if (isStatusDue) {
       if (isStatusAsked) {
         isStatusAsked = false;
       }
       // Before listeners and futures hear of this turn: they may ask for the status at once.
-      status = Statuses.withSnapshotFailures(core.status(), snapshots.failures());
+      status = Statuses.withSnapshotFailures(core.status(), snapshots.allFailures());
       events.logChanges(status);
     }
     if (now != null) {
@@ -523,7 +527,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup {
     host.wakeAt(this, dueTick());
   }
 
-  private void onSoftState(SoftState state) {
+  @Override
+  public void send(Message message) {
+    for (GroupPart part : parts) {
+      if (part.takeOutgoing(message)) {
+        return;
+      }
+    }
+    context.transport.send(id(), message);
+  }
+
+  @Override
+  public void onSoftState(SoftState state) {
     SoftState before = soft;
     soft = state;
     for (GroupPart part : parts) {

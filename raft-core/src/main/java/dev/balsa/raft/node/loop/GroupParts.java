@@ -4,6 +4,7 @@ package dev.balsa.raft.node.loop;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.leadership.LeaderPin;
 import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import org.jspecify.annotations.NullMarked;
@@ -16,4 +17,5 @@ record GroupParts<R>(
     GroupApplier<R> applier,
     GroupSnapshots snapshots,
     SelfRemoval self,
+    LeaderPin pin,
     GroupEventLog events) {}

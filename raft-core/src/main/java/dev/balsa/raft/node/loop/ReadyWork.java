@@ -2,7 +2,6 @@
 package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.MemberId;
@@ -16,7 +15,6 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.PeerDirectory;
-import dev.balsa.raft.node.reconfig.GroupReplacement;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.ReadBatch;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -26,7 +24,6 @@ import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.LogWrite;
 import java.util.List;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,14 +35,20 @@ import org.slf4j.LoggerFactory;
  * @param <R> what applying a command results in
  */
 final class ReadyWork<R> implements LogWrite.Listener {
+  /** The group, which passes these on to its parts. */
+  interface Listener {
+    void send(Message message);
+
+    void onSoftState(SoftState state);
+  }
+
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
   private final PeerDirectory peers;
-  private final GroupReplacement replacement;
-  private final Consumer<SoftState> onSoftState;
+  private final Listener listener;
   private final GroupClients<R> clients;
   private final GroupSnapshots snapshots;
   private final GroupApplier<R> applier;
@@ -67,15 +70,13 @@ final class ReadyWork<R> implements LogWrite.Listener {
       GroupClients<R> clients,
       SnapshotInstall install,
       ColdReads coldReads,
-      GroupReplacement replacement,
       PeerDirectory peers,
-      Consumer<SoftState> onSoftState) {
+      Listener listener) {
     this.context = context;
     this.group = parts.group();
     this.core = parts.core();
     this.peers = peers;
-    this.replacement = replacement;
-    this.onSoftState = onSoftState;
+    this.listener = listener;
     this.install = install;
     this.clients = clients;
     this.snapshots = parts.snapshots();
@@ -108,14 +109,7 @@ final class ReadyWork<R> implements LogWrite.Listener {
 
   private int send(List<Message> messages) {
     for (int i = 0; i < messages.size(); i++) {
-      Message message = messages.get(i);
-      if (!(message instanceof Replacement own)) {
-        context.transport.send(group.id(), message);
-      } else if (peers.supportsLevel(own.to(), 1)) {
-        // A replacement does not know its group's level, and a release at level 0 drops the
-        // connection, which all groups share, for a message that it cannot read.
-        replacement.send(own);
-      }
+      listener.send(messages.get(i));
     }
     return messages.size();
   }
@@ -178,7 +172,7 @@ final class ReadyWork<R> implements LogWrite.Listener {
 
   private void tell(Ready now) {
     if (now.softState() != null) {
-      onSoftState.accept(now.softState());
+      listener.onSoftState(now.softState());
     }
     if (now.membership() != null) {
       context.listener.onMembership(group.id(), now.membership());

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
 import java.util.List;
@@ -40,6 +41,7 @@ public final class GroupReplacement implements GroupPart {
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
+  private final PeerDirectory peers;
   private final long id;
   private final MemberId self;
   private final Function<String, @Nullable PeerRefusalException> onLoss;
@@ -78,10 +80,12 @@ public final class GroupReplacement implements GroupPart {
       HostContext context,
       GroupHandle group,
       GroupCore core,
+      PeerDirectory peers,
       RecoveredLog log,
       Function<String, @Nullable PeerRefusalException> onLoss) {
     this.context = context;
     this.core = core;
+    this.peers = peers;
     this.group = group;
     this.id = group.id();
     this.self = context.identity.member();
@@ -136,8 +140,17 @@ public final class GroupReplacement implements GroupPart {
         && core.status().last().index() == 0;
   }
 
-  /** Sends a message of the core. */
-  public void send(Replacement message) {
+  @Override
+  public boolean takeOutgoing(Message message) {
+    // A replacement does not know its group's level, and a release at level 0 drops the
+    // connection, which all groups share, for a message that it cannot read.
+    if (message instanceof Replacement own && peers.supportsLevel(own.to(), 1)) {
+      send(own);
+    }
+    return message instanceof Replacement;
+  }
+
+  private void send(Replacement message) {
     if (message.kind() != Replacement.Kind.LOST_ENTRIES) {
       context.transport.send(id, message);
       return;

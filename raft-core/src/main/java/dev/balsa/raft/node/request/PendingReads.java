@@ -70,6 +70,12 @@ public final class PendingReads {
     }
     long sequence = lastSequence + 1;
     Refusal refusal = core.readIndex(new RequestId(context.identity.bootEpoch(), sequence));
+    if (refusal != null && core.isStateLost()) {
+      // The repair may take far longer than the timeout, and another member can answer now.
+      endings.refuse(new ReadBatch(waiting), refusal);
+      waiting = new ArrayList<>();
+      return;
+    }
     if (refusal != null) {
       isHeld = true;
       awaitsLeader = refusal.reason() == Refusal.Reason.NO_LEADER;
@@ -140,7 +146,7 @@ public final class PendingReads {
       return;
     }
     List<Read<?>> late = reads.subList(0, over);
-    Refusal refusal = Refusals.timedOut(context.options, core.status().leader());
+    Refusal refusal = Refusals.readExpired(context.options, core);
     endings.refuse(new ReadBatch(new ArrayList<>(late)), refusal);
     late.clear();
   }

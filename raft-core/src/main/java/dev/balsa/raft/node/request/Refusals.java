@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.sched.RequestGate;
 import org.jspecify.annotations.NullMarked;
 
@@ -96,5 +97,13 @@ public final class Refusals {
         leader,
         "this member receives from the leader but cannot reach it; send the request to another"
             + " member");
+  }
+
+  /** For a read whose time is over. While the state is being restored, that is the reason. */
+  public static Refusal readExpired(NodeOptions options, GroupCore core) {
+    long leader = core.status().leader();
+    return core.isRestoring()
+        ? new Refusal(Refusal.Reason.RESTORING, leader)
+        : timedOut(options, leader);
   }
 }

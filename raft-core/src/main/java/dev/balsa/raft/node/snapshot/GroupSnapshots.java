@@ -149,6 +149,18 @@ public final class GroupSnapshots implements GroupPart {
     return failures;
   }
 
+  /** The same, with the checkpoints that could not be made. */
+  public int allFailures() {
+    return failures + (checkpoints == null ? 0 : checkpoints.failures());
+  }
+
+  /** Whether a follower that needs a snapshot cannot expect one from this member. */
+  public boolean cannotServe() {
+    return (failures >= CheckpointServer.MAX_FAILURES
+            && (core.snapshotWantedAt() > 0 || (durable == null && isUnusable())))
+        || (checkpoints != null && checkpoints.cannotServe());
+  }
+
   public void onApplied(long applied) {
     schedule.onApplied(applied);
     takeIfDue();
@@ -319,6 +331,9 @@ public final class GroupSnapshots implements GroupPart {
   }
 
   private void clearFailures() {
+    if (checkpoints != null) {
+      checkpoints.clearFailures();
+    }
     unusable = 0;
     failures = 0;
     retryAt = Long.MAX_VALUE;

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -15,6 +16,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -36,6 +38,9 @@ public final class SnapshotInstall implements GroupPart {
   private final GroupApplier<?> applier;
   private final GroupSnapshots snapshots;
   private final SnapshotFetcher fetcher;
+
+  /** Restored, and not yet reported to the listener; oldest first. */
+  private final ArrayDeque<SnapshotMetadata> restored = new ArrayDeque<>(0);
 
   private BiConsumer<Long, String> onCorrupt = (index, problem) -> {};
 
@@ -99,7 +104,6 @@ public final class SnapshotInstall implements GroupPart {
                 return true;
               }
             });
-    context.listener.onSnapshotInstalled(group.id(), snapshot);
   }
 
   /**
@@ -127,6 +131,7 @@ public final class SnapshotInstall implements GroupPart {
 
   private void onRestored(SnapshotMetadata snapshot, long bytes) {
     snapshots.onRestored(bytes);
+    restored.add(snapshot);
     if (LOG.isInfoEnabled()) {
       LOG.info(
           "member {}: group {}: installed the snapshot at index {}, term {}, {} bytes",
@@ -135,6 +140,14 @@ public final class SnapshotInstall implements GroupPart {
           snapshot.index(),
           snapshot.id().term(),
           bytes);
+    }
+  }
+
+  /** Only now, so that a listener that asks for the status finds the snapshot applied. */
+  @Override
+  public void onStatus(Status status) {
+    while (!restored.isEmpty() && restored.element().index() <= status.appliedIndex()) {
+      context.listener.onSnapshotInstalled(group.id(), restored.remove());
     }
   }
 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -46,6 +47,7 @@ final class DurableCluster {
   final class Peer {
     final long id;
     final Set<String> held = new HashSet<>();
+    NodeListener listener = NodeListener.NONE;
     MemoryLogEngine disk;
     RaftHost host;
     RaftNode<Integer> node;
@@ -81,6 +83,7 @@ final class DurableCluster {
           RaftHost.manualBuilder(() -> nanos)
               .storage(disk)
               .transport(transport)
+              .listener(listener)
               .machineDirectory(directory().getParent())
               .options(builder -> builder.snapshotEvery(0).trailingEntries(0))
               .options(options)

@@ -81,7 +81,7 @@ public final class EnvelopeReader {
               in.getHeartbeatResponse().getSnapshotFrom());
       case INSTALL_SNAPSHOT -> new InstallSnapshot(route, term, of(in.getInstallSnapshot()));
       case INSTALL_SNAPSHOT_RESPONSE -> of(route, term, in.getInstallSnapshotResponse());
-      case TIMEOUT_NOW -> new TimeoutNow(route, term);
+      case TIMEOUT_NOW -> new TimeoutNow(route, term, in.getTimeoutNow().getPinned());
       case READ_INDEX ->
           new ReadIndex(
               route,

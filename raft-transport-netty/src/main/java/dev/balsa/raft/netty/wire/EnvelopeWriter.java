@@ -25,6 +25,7 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
 import dev.balsa.raft.message.StartNotice;
+import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Refusal;
@@ -59,7 +60,9 @@ public final class EnvelopeWriter {
       case INSTALL_SNAPSHOT -> out.setInstallSnapshot(of(((InstallSnapshot) message).snapshot()));
       case INSTALL_SNAPSHOT_RESPONSE ->
           out.setInstallSnapshotResponse(of((InstallSnapshotResponse) message));
-      case TIMEOUT_NOW -> out.setTimeoutNow(Wire.TimeoutNow.getDefaultInstance());
+      case TIMEOUT_NOW ->
+          out.setTimeoutNow(
+              Wire.TimeoutNow.newBuilder().setPinned(((TimeoutNow) message).isPinned()));
       case READ_INDEX -> out.setReadIndex(of((ReadIndex) message));
       case READ_INDEX_RESPONSE -> out.setReadIndexResponse(of((ReadIndexResponse) message));
       case CHANGE_MEMBERSHIP ->

@@ -104,14 +104,14 @@ public final class IdleNodes {
   }
 
   private static void tickFollower(RawNode node) {
-    node.tick(0);
+    node.tick();
     if (node.hasReady()) {
       throw new BenchException("a follower at rest had something to do: " + node.ready());
     }
   }
 
   private static void tickLeader(RawNode node) {
-    node.tick(0);
+    node.tick();
     Ready ready = node.ready();
     if (ready.messages().size() != 2) {
       throw new BenchException("a leader's tick made no two heartbeats: " + ready);
