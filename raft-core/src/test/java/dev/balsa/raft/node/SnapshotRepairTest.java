@@ -110,7 +110,8 @@ class SnapshotRepairTest {
       CompletableFuture<?> unused = member.node().restoreFromLeader();
     }
     member.held.add("apply");
-    cluster.tickUntil(() -> member.status().snapshotIndex() > 0);
+    cluster.tickUntil(() -> member.host.metrics().snapshotFetches.value() > 0);
+    cluster.tick(2);
     member.disk.snapshots().corruptAll();
     member.held.clear();
     members.write(1);
