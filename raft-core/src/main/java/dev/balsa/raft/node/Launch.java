@@ -33,6 +33,7 @@ final class Launch {
   @Nullable ScheduledExecutorService loop;
   @Nullable Path machineDirectory;
   boolean requiresAllFounders;
+  int backgroundThreads = 1;
 
   /** A durable state machine that no host has taken over yet. */
   @Nullable AutoCloseable unadded;
@@ -80,6 +81,7 @@ final class Launch {
         .options(options)
         .machineDirectory(machineDirectory)
         .requireAllFounders(requiresAllFounders)
+        .backgroundThreads(backgroundThreads)
         .listener(listener);
   }
 

@@ -373,6 +373,7 @@ public final class RaftHost implements AutoCloseable {
     private Transport transport;
     private Path machineDirectory;
     private boolean requiresAllFounders;
+    private int backgroundThreads = 1;
     private NodeOptions options = NodeOptions.DEFAULTS;
     private NodeListener listener = NodeListener.NONE;
     private LongFunction<TraceSink> traces = group -> null;
@@ -403,6 +404,20 @@ public final class RaftHost implements AutoCloseable {
     public Builder requireAllFounders(boolean isRequired) {
       this.requiresAllFounders = isRequired;
       return this;
+    }
+
+    /** See {@link RaftHostBuilder#backgroundThreads}; each is an agent, and the default is 1. */
+    public Builder backgroundThreads(int count) {
+      this.backgroundThreads = checkedBackgroundThreads(count);
+      return this;
+    }
+
+    static int checkedBackgroundThreads(int count) {
+      if (count < 1) {
+        throw new IllegalArgumentException(
+            "backgroundThreads must be at least 1 (backgroundThreads=" + count + ")");
+      }
+      return count;
     }
 
     public Builder options(NodeOptions options) {
@@ -463,7 +478,14 @@ public final class RaftHost implements AutoCloseable {
       requireCarried("maxBytesPerAppend", options.maxBytesPerAppend());
       return new RaftHost(
           new HostContext(
-              clock, storage, transport, options, listener, machineDirectory, requiresAllFounders),
+              clock,
+              storage,
+              transport,
+              options,
+              listener,
+              machineDirectory,
+              requiresAllFounders,
+              backgroundThreads),
           traces);
     }
 

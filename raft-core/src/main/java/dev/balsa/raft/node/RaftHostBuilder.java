@@ -24,6 +24,7 @@ public final class RaftHostBuilder {
 
   RaftHostBuilder() {
     launch.options = NodeOptions.builder().balanceLeaders(true).build();
+    launch.backgroundThreads = 4;
   }
 
   /** This member's id in all its groups; the one that the data directory was formatted for. */
@@ -106,6 +107,20 @@ public final class RaftHostBuilder {
     NodeOptions.Builder builder = launch.options.toBuilder();
     changes.accept(builder);
     return options(builder.build());
+  }
+
+  /**
+   * How many groups can do slow work at once without delaying another; default 4. That many threads
+   * start and delete groups and write their snapshots and checkpoints. As many more call {@code
+   * flush}, {@code checkpoint}, {@code install} and {@code close} of durable state machines. Each
+   * machine still gets one call at a time, but what several machines share must be thread-safe.
+   * With 1, one thread does all of the former and the apply thread the latter.
+   *
+   * @throws IllegalArgumentException if {@code count} is below 1
+   */
+  public RaftHostBuilder backgroundThreads(int count) {
+    launch.backgroundThreads = RaftHost.Builder.checkedBackgroundThreads(count);
+    return this;
   }
 
   /** Receives the events of all groups; none by default. */

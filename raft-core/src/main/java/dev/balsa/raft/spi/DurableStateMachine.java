@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * changes. That write need not be synced: after a crash the host applies the lost batches again.
  *
  * <p><b>Threads.</b> One call at a time, from {@link #open} to {@link #close}, but for the methods
- * of a {@link Checkpoint}. The host calls {@link #close} exactly once, when the group stops, fails
- * or cannot start, so also if {@link #open} threw or was never called.
+ * of a {@link Checkpoint}. The thread may change between calls, and other groups' machines may be
+ * called meanwhile. The host calls {@link #close} exactly once, when the group stops, fails or
+ * cannot start, so also if {@link #open} threw or was never called.
  *
  * @param <R> what applying a command results in
  */

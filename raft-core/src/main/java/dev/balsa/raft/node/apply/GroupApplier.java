@@ -126,13 +126,17 @@ public final class GroupApplier<R> {
    * @throws IOException if it is gone, or not intact
    */
   public void restoreFrom(EntryId snapshot) throws IOException {
+    restoreMachine(snapshot);
+    applied = snapshot.index();
+  }
+
+  private void restoreMachine(EntryId snapshot) throws IOException {
     if (snapshot.index() > 0) {
       try (SnapshotStore.Source source = open(snapshot)) {
         restoredBytes = source.size();
         restoreMachine(snapshot, source);
       }
     }
-    applied = snapshot.index();
   }
 
   private SnapshotStore.Source open(EntryId snapshot) throws IOException {
@@ -263,12 +267,22 @@ public final class GroupApplier<R> {
     if (health.hasFailed()) {
       return;
     }
+    health.runSlow(() -> load(snapshot.id()), () -> onLoaded(snapshot, onRestored));
+  }
+
+  /** May run beside {@link #report}, so it leaves the applied index alone. */
+  private void load(EntryId snapshot) {
     try {
       long before = context.clock.nanoTime();
-      restoreFrom(snapshot.id());
+      restoreMachine(snapshot);
       context.metrics.restoreNanos.record(context.clock.nanoTime() - before);
     } catch (Throwable e) {
-      health.fail(restoreFailure(snapshot.id()), e);
+      health.fail(restoreFailure(snapshot), e);
+    }
+  }
+
+  private void onLoaded(SnapshotMetadata snapshot, LongConsumer onRestored) {
+    if (health.hasFailed()) {
       return;
     }
     context.metrics.snapshotsInstalled.add(1);
@@ -344,7 +358,7 @@ public final class GroupApplier<R> {
       view.release();
     }
     if (durable != null) {
-      durable.close();
+      health.runSlow(durable::close, () -> {});
     }
   }
 

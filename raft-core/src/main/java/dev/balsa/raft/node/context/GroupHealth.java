@@ -6,6 +6,7 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
+import dev.balsa.raft.node.sched.PausableMailbox;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -26,13 +27,14 @@ public final class GroupHealth {
 
   private final HostContext context;
   private final long id;
-  private final Mailbox applies;
+  private Mailbox applies;
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final CompletableFuture<Void> terminated;
   private final TransferFence transfers = new TransferFence();
   private final AtomicBoolean isCounted = new AtomicBoolean();
   private volatile boolean isClosing;
   private volatile boolean isRetired;
+  private volatile boolean isRestoring;
   private volatile Runnable onFailure = () -> {};
 
   public GroupHealth(HostContext context, long id) {
@@ -52,6 +54,28 @@ public final class GroupHealth {
    */
   public Mailbox applies() {
     return applies;
+  }
+
+  /** Enables {@link #runSlow}. To be called before {@link #applies} is first used. */
+  public void allowSlowCalls() {
+    if (context.databasePool != null) {
+      applies = new PausableMailbox(applies);
+    }
+  }
+
+  /**
+   * Ends an apply task with a call of a durable state machine that may take long, followed by
+   * {@code then} on the apply worker. Only this group's apply tasks wait for it, if the host has
+   * workers for such calls.
+   */
+  public void runSlow(Runnable call, Runnable then) {
+    // A stopping host may have waited for this group's tasks already.
+    if (applies instanceof PausableMailbox pausable && !context.state.stopping) {
+      pausable.runAside(context.databasePool.newMailbox(), call, then);
+    } else {
+      call.run();
+      then.run();
+    }
   }
 
   /** Names what stops the group once it has failed. To be set before the group begins. */
@@ -131,6 +155,15 @@ public final class GroupHealth {
       return NodeState.FAILED;
     }
     return isClosing() ? NodeState.STOPPED : NodeState.RUNNING;
+  }
+
+  /** Whether the group waits for another member's state, as of its last status. */
+  public boolean isRestoring() {
+    return isRestoring;
+  }
+
+  public void setRestoring(boolean isRestoring) {
+    this.isRestoring = isRestoring;
   }
 
   /** Counts the group among the host's healthy ones. */

@@ -72,7 +72,18 @@ public final class HostContext {
   /** Runs the apply tasks; null if a single worker does. */
   public final @Nullable MailboxPool applyPool;
 
+  /** For file work of the whole host. That of a group goes to {@link #snapshotsOf}. */
   public final Mailbox snapshots = new Mailbox();
+
+  /** How many workers each of the two following pools has. */
+  public final int backgroundThreads;
+
+  /** Runs the groups' file work; null if the snapshot worker does. */
+  public final @Nullable MailboxPool snapshotPool;
+
+  /** Makes the calls of {@link GroupHealth#runSlow}; null if the apply worker does. */
+  public final @Nullable MailboxPool databasePool;
+
   public final Mailbox fetches = new Mailbox();
 
   /** The parent of the durable state machines' directories; null if none was given. */
@@ -90,7 +101,7 @@ public final class HostContext {
       Transport transport,
       NodeOptions options,
       NodeListener listener) {
-    this(clock, storage, transport, options, listener, null, false);
+    this(clock, storage, transport, options, listener, null, false, 1);
   }
 
   public HostContext(
@@ -100,7 +111,11 @@ public final class HostContext {
       NodeOptions options,
       NodeListener listener,
       @Nullable Path machineRoot,
-      boolean requiresAllFounders) {
+      boolean requiresAllFounders,
+      int backgroundThreads) {
+    this.backgroundThreads = backgroundThreads;
+    this.snapshotPool = backgroundThreads > 1 ? new MailboxPool() : null;
+    this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.requiresAllFounders = requiresAllFounders;
     this.machineRoot = machineRoot;
     this.checkpointRate = new TransferRate(clock, options);
@@ -119,5 +134,13 @@ public final class HostContext {
     this.localReads = new RequestGate(options.inboxCapacity(), 0);
     this.state = new HostState(identity.member(), listener, control, loops);
     this.repairs = new Repairs(identity.member(), metrics, listener, control);
+  }
+
+  /**
+   * Takes all work on one group's snapshots and directories, from its start to its deletion. The
+   * tasks for one id run one at a time and in order, also across instances of the group.
+   */
+  public Mailbox snapshotsOf(long group) {
+    return snapshotPool == null ? snapshots : snapshotPool.mailboxOf(group);
   }
 }

@@ -257,7 +257,7 @@ public final class CheckpointFetch {
 
     private void findOwnFiles() {
       if (machine.storedIndex() == 0) {
-        context.snapshots.add(Task.of(() -> prepare(null)));
+        context.snapshotsOf(group.id()).add(Task.of(() -> prepare(null)));
       } else {
         machine.checkpoint(this);
       }
@@ -272,7 +272,7 @@ public final class CheckpointFetch {
     public void onFailed(Exception cause) {
       // The database may be corrupt, and that the reason for this transfer.
       LOG.info("group {}: no local files can be reused: {}", group.id(), cause.toString());
-      context.snapshots.add(Task.of(() -> prepare(null)));
+      context.snapshotsOf(group.id()).add(Task.of(() -> prepare(null)));
     }
 
     private void prepare(@Nullable Path own) {
@@ -289,7 +289,7 @@ public final class CheckpointFetch {
         if (staging.advance()) {
           group.post(this::next);
         } else {
-          context.snapshots.add(Task.of(() -> compare(own)));
+          context.snapshotsOf(group.id()).add(Task.of(() -> compare(own)));
         }
       } catch (IOException | RuntimeException e) {
         abandon(own, e);
@@ -309,7 +309,7 @@ public final class CheckpointFetch {
       }
       Staging.Range range = staging.nextMissing(context.checkpointRate.rangeBytes());
       if (range == null) {
-        context.snapshots.add(Task.of(this::finish));
+        context.snapshotsOf(group.id()).add(Task.of(this::finish));
         return;
       }
       long ticks = context.checkpointRate.reserve(range.end() - range.start());

@@ -204,7 +204,7 @@ public final class CheckpointServer implements GroupPart {
           () -> {
             SnapshotMetadata found = snapshot;
             long term = core.status().hardState().term();
-            context.snapshots.add(Task.of(() -> hash(directory, found, term)));
+            context.snapshotsOf(group.id()).add(Task.of(() -> hash(directory, found, term)));
           });
     }
 
@@ -236,7 +236,9 @@ public final class CheckpointServer implements GroupPart {
       }
       try {
         if (!hasher.advance()) {
-          context.snapshots.add(Task.of(() -> hashSlice(directory, found, term, hasher)));
+          context
+              .snapshotsOf(group.id())
+              .add(Task.of(() -> hashSlice(directory, found, term, hasher)));
           return;
         }
         hashes = hasher.cache();
@@ -293,7 +295,7 @@ public final class CheckpointServer implements GroupPart {
   }
 
   private void discard(ServedCheckpoint checkpoint) {
-    context.snapshots.add(Task.of(() -> machine.discard(checkpoint.directory())));
+    context.snapshotsOf(group.id()).add(Task.of(() -> machine.discard(checkpoint.directory())));
   }
 
   /** The size of the newest checkpoint that is being served; 0 if there is none. */

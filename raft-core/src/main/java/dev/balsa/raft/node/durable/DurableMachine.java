@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * Makes all calls of one {@link DurableStateMachine} except {@code apply}, and tracks the index
  * that its database must report.
  *
- * <p><b>Threads.</b> The group's apply tasks, and before those the thread that starts the group,
- * unless a method says otherwise.
+ * <p><b>Threads.</b> The group's apply tasks or their slow calls, and before those the thread that
+ * starts the group, unless a method says otherwise.
  */
 @NullMarked
 public final class DurableMachine {
@@ -100,6 +100,7 @@ public final class DurableMachine {
     this.health = health;
     this.machine = machine;
     this.isImport = isImport;
+    health.allowSlowCalls();
     this.files = new MachineDirectory(root, health.id());
     this.binding = new MachineBinding(context.identity, health.id(), files, isImport);
   }
@@ -283,7 +284,9 @@ public final class DurableMachine {
 
   /** Has the snapshot worker delete what was received up to this index. For any thread. */
   public void freeReceivedUpTo(long index) {
-    context.snapshots.add(Task.of(() -> tidy(() -> files.deleteReceivedUpTo(index))));
+    context
+        .snapshotsOf(health.id())
+        .add(Task.of(() -> tidy(() -> files.deleteReceivedUpTo(index))));
   }
 
   /** Deletes a checkpoint that was made here. Not for the loop. */
@@ -306,8 +309,14 @@ public final class DurableMachine {
     }
   }
 
-  /** Flushes the database, and completes {@code result} on any thread. */
+  /**
+   * Ends an apply task with a flush of the database, and completes {@code result} on any thread.
+   */
   public void flush(CompletableFuture<Flushed> result) {
+    health.runSlow(() -> beginFlush(result), () -> {});
+  }
+
+  private void beginFlush(CompletableFuture<Flushed> result) {
     long index = applied;
     long needed = stored;
     try {
@@ -349,7 +358,7 @@ public final class DurableMachine {
             new Task() {
               @Override
               public void run() {
-                beginCheckpoint(listener);
+                health.runSlow(() -> beginCheckpoint(listener), () -> {});
               }
 
               @Override
@@ -370,7 +379,7 @@ public final class DurableMachine {
           Objects.requireNonNull(machine.checkpoint(directory), "checkpoint() returned null");
       unreleased.put(directory, checkpoint);
       listener.onBegun(applied);
-      context.snapshots.add(Task.of(() -> writeCheckpoint(directory, listener)));
+      context.snapshotsOf(health.id()).add(Task.of(() -> writeCheckpoint(directory, listener)));
     } catch (Exception e) {
       discard(directory);
       listener.onFailed(e);

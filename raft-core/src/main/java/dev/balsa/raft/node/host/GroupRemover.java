@@ -79,7 +79,7 @@ final class GroupRemover {
           group.health().transfers().close();
           operation.on(context.fetches, onFetches);
         };
-    operation.on(group.applies(), () -> operation.on(context.snapshots, onSnapshots));
+    operation.on(group.applies(), () -> operation.on(context.snapshotsOf(group.id()), onSnapshots));
   }
 
   void delete(Operation<@Nullable Void> operation, boolean force) {
@@ -112,7 +112,7 @@ final class GroupRemover {
 
   private void free(Operation<@Nullable Void> operation) {
     operation.on(
-        context.snapshots,
+        context.snapshotsOf(operation.group),
         () -> {
           removeFiles(context, operation.group);
           context.directory.setSuperseded(operation.group, false);
@@ -136,7 +136,7 @@ final class GroupRemover {
     tidy(
         () -> {
           for (long id : MachineDirectory.leftovers(context)) {
-            context.snapshots.add(Task.of(() -> tidy(() -> removeFiles(context, id))));
+            context.snapshotsOf(id).add(Task.of(() -> tidy(() -> removeFiles(context, id))));
           }
         });
   }

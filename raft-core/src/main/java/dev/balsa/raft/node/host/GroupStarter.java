@@ -123,7 +123,8 @@ final class GroupStarter {
                     restore(operation, machine, origin, found);
                   } else {
                     operation.on(
-                        context.snapshots, () -> restore(operation, machine, origin, found));
+                        context.snapshotsOf(operation.group),
+                        () -> restore(operation, machine, origin, found));
                   }
                 }));
   }
@@ -201,10 +202,18 @@ final class GroupStarter {
             origin.hasState() ? GroupChange.bootstrap(operation.group, built.first) : creation,
             () -> run(operation, group),
             cause -> {
-              discard(built);
+              // Closing a database may take long, and this is the log worker. But a stopping host
+              // may run no further step.
+              boolean isLastStep = context.state.stopping;
+              if (isLastStep) {
+                discard(built);
+              }
               operation.on(
-                  context.snapshots,
+                  context.snapshotsOf(operation.group),
                   () -> {
+                    if (!isLastStep) {
+                      discard(built);
+                    }
                     // Otherwise the group may be in the log after all.
                     if (cause instanceof RefusedException && !context.state.stopping) {
                       built.removeFiles.run();

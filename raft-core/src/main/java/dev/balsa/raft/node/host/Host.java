@@ -4,8 +4,8 @@ package dev.balsa.raft.node.host;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.apply.ApplyWorker;
-import dev.balsa.raft.node.apply.PooledApplyWorker;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.PoolAgent;
 import dev.balsa.raft.node.context.WorkerAgent;
 import dev.balsa.raft.node.leadership.LeaderBalancer;
 import dev.balsa.raft.node.loop.GroupLoop;
@@ -95,7 +95,8 @@ public final class Host {
     } else {
       // Shared, because as many blocked callbacks as there are threads would deadlock the pool.
       for (int i = 1; i <= context.options.applyThreads(); i++) {
-        others.add(threads.track(new PooledApplyWorker(context, pool, i), shared));
+        others.add(
+            threads.track(new PoolAgent(i == 1 ? "apply" : "apply-" + i, pool, context), shared));
       }
     }
     Agent snapshots =
@@ -103,9 +104,19 @@ public final class Host {
             ? new Scrubber(context, groups, log)
             : new WorkerAgent("snapshot", context.snapshots, context);
     others.add(threads.track(snapshots, AgentThreads.Role.SNAPSHOTS));
+    others.addAll(agentsOf(context.snapshotPool, "snapshot-", AgentThreads.Role.SNAPSHOTS));
+    others.addAll(agentsOf(context.databasePool, "database-", shared));
     others.add(threads.track(new WorkerAgent("fetch", context.fetches, context), shared));
     others.add(0, onFirst.size() == 1 ? onFirst.get(0) : new AgentGroup("loop", onFirst));
     return List.copyOf(others);
+  }
+
+  private List<Agent> agentsOf(@Nullable MailboxPool pool, String prefix, AgentThreads.Role role) {
+    List<Agent> workers = new ArrayList<>();
+    for (int i = 1; pool != null && i <= context.backgroundThreads; i++) {
+      workers.add(context.threads.track(new PoolAgent(prefix + i, pool, context), role));
+    }
+    return workers;
   }
 
   public List<Agent> agents() {

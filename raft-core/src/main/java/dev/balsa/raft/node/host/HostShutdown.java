@@ -126,6 +126,11 @@ public final class HostShutdown implements LoopEnding.Listener {
       log.waitNoLonger();
       waitFor(context.afterApplies);
       waitFor(context.snapshots);
+      if (context.snapshotPool != null) {
+        waitFor(context.snapshotPool.barriers());
+        // Their tasks may be held behind a call on a database worker.
+        groups.all().forEach(group -> waitFor(group.applies()));
+      }
       waitFor(context.fetches);
       waitFor(context.writes);
     }

@@ -82,7 +82,7 @@ final class SnapshotRepair {
       return;
     }
     isChecking = true;
-    context.snapshots.add(Task.of(() -> inspect(current.id(), readsAll)));
+    context.snapshotsOf(group.id()).add(Task.of(() -> inspect(current.id(), readsAll)));
   }
 
   /** Called by the snapshot worker. */

@@ -2,7 +2,10 @@
 package dev.balsa.raft.node.sched;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the tasks of many mailboxes on a few workers. No mailbox is bound to a worker, so one whose
@@ -22,12 +25,37 @@ public final class MailboxPool {
   /** Workers without work that have not been woken; the latest first. */
   private final ArrayDeque<Worker> idle = new ArrayDeque<>();
 
+  /** The lanes behind {@link #mailboxOf} that have a task waiting or running. */
+  private final Map<Long, Lane> keyed = new HashMap<>();
+
   private final Lane barriers = new Lane();
   private int running;
 
   /** A mailbox whose tasks this pool runs. Only {@link Mailbox#add} may be called on it. */
   public Mailbox newMailbox() {
     return new Lane();
+  }
+
+  /** As {@link #newMailbox}, but all mailboxes with the same key share one order. */
+  public Mailbox mailboxOf(long key) {
+    return new Mailbox() {
+      @Override
+      public void add(Task task) {
+        Worker woken;
+        synchronized (lock) {
+          Lane lane = keyed.computeIfAbsent(key, any -> new Lane());
+          lane.key = key;
+          woken = lane.enqueue(task);
+        }
+        wake(woken);
+      }
+    };
+  }
+
+  private static void wake(@Nullable Worker worker) {
+    if (worker != null) {
+      worker.wakeUp.run();
+    }
   }
 
   /** A mailbox whose tasks start only when no other has a task waiting or running. */
@@ -49,23 +77,28 @@ public final class MailboxPool {
     /** Whether it is in the queue or with a worker. */
     private boolean isScheduled;
 
+    private long key;
+
     @Override
     public void add(Task task) {
       Worker woken;
       synchronized (lock) {
-        tasks.add(task);
-        if (isScheduled) {
-          return;
-        }
-        if (!equals(barriers)) {
-          isScheduled = true;
-          ready.add(this);
-        }
-        woken = idle.poll();
+        woken = enqueue(task);
       }
-      if (woken != null) {
-        woken.wakeUp.run();
+      wake(woken);
+    }
+
+    /** Returns the worker to wake once the lock is released. */
+    private @Nullable Worker enqueue(Task task) {
+      tasks.add(task);
+      if (isScheduled) {
+        return null;
       }
+      if (!equals(barriers)) {
+        isScheduled = true;
+        ready.add(this);
+      }
+      return idle.poll();
     }
   }
 
@@ -109,6 +142,8 @@ public final class MailboxPool {
         lane.isScheduled &= !lane.tasks.isEmpty();
         if (lane.isScheduled) {
           ready.add(lane);
+        } else {
+          keyed.remove(lane.key, lane);
         }
         if (ready.isEmpty() && !isBarrierDue()) {
           idle.push(this);

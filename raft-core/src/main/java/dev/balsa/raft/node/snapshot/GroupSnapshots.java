@@ -269,14 +269,14 @@ public final class GroupSnapshots implements GroupPart {
     }
     long latest = core.status().snapshotIndex();
     if (maybeRefuse() || (index <= latest && !mayTakeAgain(index))) {
-      context.snapshots.add(Task.of(view::release));
+      context.snapshotsOf(group.id()).add(Task.of(view::release));
       isTaking = false;
       trimmer.trim();
       onTakingEnded(latest);
       return;
     }
     SnapshotMetadata snapshot = core.snapshotMetadata(index);
-    context.snapshots.add(Task.of(() -> write(snapshot, view, latest)));
+    context.snapshotsOf(group.id()).add(Task.of(() -> write(snapshot, view, latest)));
   }
 
   /** Called by the snapshot worker. */

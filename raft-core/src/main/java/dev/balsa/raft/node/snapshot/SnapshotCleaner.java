@@ -133,7 +133,7 @@ final class SnapshotCleaner {
         };
     // By way of the state machine's queue, where it may still wait to be restored from an older
     // one: it would find that gone, and the member would stop.
-    group.applies().add(Task.of(() -> context.snapshots.add(Task.of(removal))));
+    group.applies().add(Task.of(() -> context.snapshotsOf(group.id()).add(Task.of(removal))));
   }
 
   private void answer(int count) {

@@ -211,12 +211,14 @@ final class Watchdog {
     }
 
     private boolean isPooled() {
-      return host.options().applyThreads() > 1 && activity.agentName().startsWith("apply");
+      return activity.agentName().startsWith("database-")
+          || activity.agentName().startsWith("snapshot-")
+          || (host.options().applyThreads() > 1 && activity.agentName().startsWith("apply"));
     }
 
     private long firstReportAt() {
       // Writing a large snapshot takes long and holds up no request.
-      boolean isSnapshotWorker = activity.agentName().equals("snapshot");
+      boolean isSnapshotWorker = activity.agentName().startsWith("snapshot");
       return isSnapshotWorker ? MAX_REPORT_INTERVAL_SECONDS : firstReportSeconds;
     }
 

@@ -96,4 +96,27 @@ class MailboxPoolTest {
     drain(second);
     assertThat(done).containsExactly("a2");
   }
+
+  @Test
+  void mailboxesWithOneKeyRunOneTaskAtATime() {
+    MailboxPool keyed = new MailboxPool();
+    MailboxPool.Worker first = keyed.newWorker();
+    MailboxPool.Worker second = keyed.newWorker();
+    List<String> order = new ArrayList<>();
+    keyed
+        .mailboxOf(7)
+        .add(
+            Task.of(
+                () -> {
+                  keyed.mailboxOf(7).add(Task.of(() -> order.add("same key")));
+                  keyed.mailboxOf(8).add(Task.of(() -> order.add("other key")));
+                  assertThat(second.runNext()).isTrue();
+                  assertThat(second.runNext()).isFalse();
+                  order.add("first");
+                }));
+
+    assertThat(first.runNext()).isTrue();
+    assertThat(second.runNext()).isTrue();
+    assertThat(order).containsExactly("other key", "first", "same key");
+  }
 }
