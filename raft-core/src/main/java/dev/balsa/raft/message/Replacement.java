@@ -11,7 +11,8 @@ import org.jspecify.annotations.NullMarked;
  * @param term for an answer to a leader, that leader's term; else the sender's
  * @param kind what is said
  * @param replaces for a {@link Kind#REQUEST}, the incarnation that the leader addressed, 0 if it
- *     named none; else 0
+ *     named none; for a {@link Kind#QUERY} that a host without the group should answer too, the
+ *     sender's incarnation; else 0
  */
 @NullMarked
 public record Replacement(Route route, long term, Kind kind, long replaces) implements Message {

@@ -143,6 +143,33 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups that this host leads")
   public final Gauge leaders = new Gauge();
 
+  @Help(unit = "groups", text = "Groups that have failed and were not stopped since")
+  public final Gauge groupsFailed = new Gauge();
+
+  @Help(unit = "groups", text = "Groups that are stored on this host and do not run")
+  public final Gauge groupsStopped = new Gauge();
+
+  @Help(unit = "groups", text = "Running groups from which this host was removed")
+  public final Gauge groupsRemoved = new Gauge();
+
+  @Help(unit = "groups", text = "Running groups that no leader has admitted this host to")
+  public final Gauge groupsAwaitingAdmission = new Gauge();
+
+  @Help(unit = "groups", text = "Groups that wait for another member's state")
+  public final Gauge groupsRestoring = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose last snapshot or flush failed")
+  public final Gauge groupsFailingSnapshots = new Gauge();
+
+  @Help(unit = "groups", text = "Groups led here in which a member does not answer")
+  public final Gauge groupsMissingMembers = new Gauge();
+
+  @Help(unit = "groups", text = "Groups that take no writes because the disk is full")
+  public final Gauge groupsStorageFull = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose log writes do not complete")
+  public final Gauge groupsDiskStalled = new Gauge();
+
   @Help(unit = "groups", text = "Groups that have met another founding of themselves")
   public final Gauge foundingConflicts = new Gauge();
 

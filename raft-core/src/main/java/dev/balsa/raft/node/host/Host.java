@@ -68,6 +68,7 @@ public final class Host {
     LogCheckServer checks = new LogCheckServer(context, groups, proof);
     context.directory.onProofNeeded(proof::search);
     gate.onLogCheck(checks::onMessage);
+    gate.onHistoryQuery(new HistoryQueries(context, peers, groups, log)::onQuery);
     this.applyWorker = new ApplyWorker(context);
     this.shutdown = new HostShutdown(context, log, loops, groups);
     loops.add(new HostLoop(context, "loop", context.control, log, peers, balancer, shutdown));

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.host;
 
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.loop.GroupLoop;
@@ -18,13 +19,40 @@ final class HostGauges {
 
   static void connect(HostContext context, GroupTable<GroupLoop<?>> groups) {
     Meters meters = context.metrics;
+    long self = context.identity.member().id();
     meters.groups.readFrom(running(groups, group -> true));
     meters.leaders.readFrom(running(groups, group -> group.status().role() == RoleType.LEADER));
     meters.groupsWithoutLeader.readFrom(running(groups, group -> group.status().leader() == 0));
     meters.groupsBelowFeatureLevel.readFrom(
         running(groups, group -> FoundingLevel.isBehind(group.status())));
+    meters.groupsFailed.readFrom(
+        () -> groups.all().stream().filter(group -> group.health().hasFailed()).count());
+    meters.groupsStopped.readFrom(() -> stopped(context, groups));
+    meters.groupsRemoved.readFrom(running(groups, GroupLoop::isRemoved));
+    meters.groupsAwaitingAdmission.readFrom(
+        running(groups, group -> !group.isRemoved() && !group.membership().contains(self)));
+    meters.groupsRestoring.readFrom(running(groups, group -> group.health().isRestoring()));
+    meters.groupsFailingSnapshots.readFrom(
+        running(groups, group -> group.status().snapshotFailures() > 0));
+    meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
+    meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
+    meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
     meters.requestsPending.readFrom(context.gate::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
+  }
+
+  private static long stopped(HostContext context, GroupTable<?> groups) {
+    try {
+      return context.storage.storedGroups().stream().filter(id -> groups.find(id) == null).count();
+    } catch (UnsupportedOperationException e) {
+      // Listing groups is optional for a log engine.
+      return 0;
+    }
+  }
+
+  private static boolean missesMember(Status status) {
+    return status.progress().stream()
+        .anyMatch(peer -> !peer.active() && status.membership().contains(peer.id()));
   }
 
   private static LongSupplier running(

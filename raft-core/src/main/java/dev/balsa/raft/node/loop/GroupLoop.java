@@ -30,7 +30,9 @@ import dev.balsa.raft.node.peers.PeerUpdates;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
 import dev.balsa.raft.node.reconfig.GroupFounding;
 import dev.balsa.raft.node.reconfig.GroupReplacement;
+import dev.balsa.raft.node.reconfig.NewGroupCheck;
 import dev.balsa.raft.node.reconfig.SelfRemoval;
+import dev.balsa.raft.node.reconfig.WaitReport;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.Request;
@@ -155,8 +157,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 events,
                 new PeerUpdates(peers),
                 clients,
+                new NewGroupCheck(context, peers, core, health.id()),
                 replacement,
                 pin,
+                new WaitReport(context, this, core, gate.warnings()),
                 placement,
                 new FoundingLevel(
                     context, peers.reports(), core, status, applier.durable() != null),

@@ -196,7 +196,7 @@ public final class PeerDirectory {
   }
 
   /** Where the members of all groups listen, by their ids. For any thread. */
-  Map<Long, String> addresses() {
+  public Map<Long, String> addresses() {
     return addresses;
   }
 

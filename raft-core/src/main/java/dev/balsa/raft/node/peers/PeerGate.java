@@ -4,6 +4,7 @@ package dev.balsa.raft.node.peers;
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -67,6 +68,7 @@ public final class PeerGate implements Transport.Listener {
 
   private final Set<Long> formerClusterIds;
   private volatile BiConsumer<Long, LogCheck> logChecks = (group, check) -> {};
+  private volatile BiConsumer<Long, Replacement> historyQueries = (group, query) -> {};
 
   public PeerGate(HostContext context, PeerDirectory peers, GroupTable<?> groups) {
     try {
@@ -84,6 +86,16 @@ public final class PeerGate implements Transport.Listener {
   /** Names who receives each {@link LogCheck}, also for groups that do not run. */
   public void onLogCheck(BiConsumer<Long, LogCheck> receiver) {
     logChecks = receiver;
+  }
+
+  /** Names who answers a query about the history of a group that has no configuration here. */
+  public void onHistoryQuery(BiConsumer<Long, Replacement> receiver) {
+    historyQueries = receiver;
+  }
+
+  /** Limits the host's repeated warnings about its peers. */
+  public RefusalLog warnings() {
+    return refusalLog;
   }
 
   /** The gate through which one group's messages come. */
@@ -110,6 +122,12 @@ public final class PeerGate implements Transport.Listener {
       return;
     }
     PeerGroup at = groups.find(group);
+    if (message instanceof Replacement query
+        && query.kind() == Replacement.Kind.QUERY
+        && (at == null ? query.replaces() != 0 : at.membership().members().isEmpty())) {
+      historyQueries.accept(group, query);
+      return;
+    }
     // A directory with a finding must promise nothing in the time until the host stops.
     if (at == null || !context.directory.isTrusted()) {
       return;
