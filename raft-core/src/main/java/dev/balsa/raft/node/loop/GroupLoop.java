@@ -77,7 +77,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupRepair repair;
   private final ReadyWork<R> work;
   private final SelfRemoval self;
-
+  private final GroupStatus status;
   private final GroupEventLog events;
   private final GroupAccess access;
   private final LeaderTerm leaderTerm;
@@ -86,7 +86,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final ElectionPacer.Ticket firstElection;
   private final GroupPart[] parts;
   private final TaskQueue messages = new TaskQueue();
-
   private final RequestInbox requests;
   private final Consumer<Request<?>> requestHandler;
 
@@ -100,9 +99,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   private boolean isActive;
   private volatile boolean isStopped;
-
-  private volatile boolean isStatusAsked;
-  private volatile Status status;
 
   public GroupLoop(
       HostContext context,
@@ -120,15 +116,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     PeerDirectory peers = host.peers();
     GroupReplacement replacement =
         new GroupReplacement(context, this, core, peers, log, gate::onLoss);
-    this.status = core.status();
     this.clock = new GroupClock(context, host, core);
     this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
+    this.status = new GroupStatus(core, snapshots::allFailures);
     SnapshotInstall install = new SnapshotInstall(context, this, core, applier, snapshots);
     Retries retries = new Retries(context, this);
     this.repair =
         new GroupRepair(context, this, core, snapshots, install, host.log(), peers.reports());
     this.self = new SelfRemoval(context, this, core, log);
-    this.events = new GroupEventLog(status, () -> core.firstCorruptIndex() != 0);
+    this.events = new GroupEventLog(status.last(), () -> core.firstCorruptIndex() != 0);
     LeaderPin pin = new LeaderPin(context, this, core);
     GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, pin, events);
     this.clients = new GroupClients<>(context, shared, peers.reports(), host.leaderLinks());
@@ -163,7 +159,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 new WaitReport(context, this, core, gate.warnings()),
                 placement,
                 new FoundingLevel(
-                    context, peers.reports(), core, status, applier.durable() != null),
+                    context, peers.reports(), core, status.last(), applier.durable() != null),
                 new ParkedReads(context, this, core, applier),
                 leaderTerm)
             .filter(Objects::nonNull)
@@ -171,7 +167,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.requestHandler = this::onRequest;
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
-    this.access = new GroupAccess(() -> status, context.options.checkQuorum());
+    this.access = new GroupAccess(status::last, context.options.checkQuorum());
     this.gates = new GroupGates(context, gate.share());
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
     applier.reportTo(this, work::onApplied);
@@ -214,17 +210,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
    */
   @Override
   public Status status() {
-    if (!isStatusAsked) {
-      isStatusAsked = true;
-    }
-    return Statuses.withConflict(
-        isOut() ? Statuses.stopped(status) : status, host.peers().conflicts().of(id()));
+    return status.read(isOut(), host.peers().conflicts().of(id()));
   }
 
   /** The current configuration as of the last turn. For any thread. */
   @Override
   public Membership membership() {
-    return status.membership();
+    return status.last().membership();
   }
 
   @Override
@@ -278,7 +270,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     clock.start();
     core.attach(this::touch);
     events.onStarted();
-    host.peers().onStarted(id(), status.membership());
+    host.peers().onStarted(id(), status.last().membership());
     touch();
     firstElection.start(sleep.isEnabled());
   }
@@ -502,26 +494,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       clients.tellEndings();
       return;
     }
-    boolean isStatusDue =
-        core.pollStatusChange()
-            || now != null
-            || isStatusAsked
-            || status.snapshotFailures() != snapshots.allFailures();
+    // Before listeners and futures hear of this turn: they may ask for the status at once.
+    boolean isStatusDue = status.maybePublish(now != null);
     if (isStatusDue) {
-      if (isStatusAsked) {
-        isStatusAsked = false;
-      }
-      // Before listeners and futures hear of this turn: they may ask for the status at once.
-      status = Statuses.withSnapshotFailures(core.status(), snapshots.allFailures());
-      events.logChanges(status);
+      events.logChanges(status.last());
     }
     if (now != null) {
       work.carryOut(now);
-      leaderTerm.onCommitted(status, now.committed());
+      leaderTerm.onCommitted(status.last(), now.committed());
     }
     if (isStatusDue) {
       for (GroupPart part : parts) {
-        part.onStatus(status);
+        part.onStatus(status.last());
       }
     }
     for (GroupPart part : parts) {

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.loop;
+
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import java.util.List;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Publishes one group's {@link Status} to other threads, with what only the host knows added.
+ *
+ * <p><b>Threads.</b> The loop publishes; any thread reads.
+ */
+@NullMarked
+final class GroupStatus {
+  private final GroupCore core;
+  private final IntSupplier snapshotFailures;
+  private volatile Status published;
+
+  /** Heartbeats change only the peers' progress, which is published when a reader wants it. */
+  private volatile boolean wasRead;
+
+  GroupStatus(GroupCore core, IntSupplier snapshotFailures) {
+    this.core = core;
+    this.snapshotFailures = snapshotFailures;
+    this.published = core.status();
+  }
+
+  /** The status as it was published. */
+  Status last() {
+    return published;
+  }
+
+  /** The status for a user, which the next iteration refreshes. */
+  Status read(boolean isOut, String foundingConflict) {
+    if (!wasRead) {
+      wasRead = true;
+    }
+    return withConflict(isOut ? stopped(published) : published, foundingConflict);
+  }
+
+  /** Publishes the status if it may have changed; returns whether it did. */
+  boolean maybePublish(boolean hasReady) {
+    int failures = snapshotFailures.getAsInt();
+    if (!core.pollStatusChange()
+        && !hasReady
+        && !wasRead
+        && published.snapshotFailures() == failures) {
+      return false;
+    }
+    if (wasRead) {
+      wasRead = false;
+    }
+    published = withSnapshotFailures(core.status(), failures);
+    return true;
+  }
+
+  private static Status withSnapshotFailures(Status status, int failures) {
+    return failures == 0
+        ? status
+        : copy(
+            status,
+            status.role(),
+            status.leader(),
+            status.transferee(),
+            status.progress(),
+            failures,
+            "");
+  }
+
+  private static Status withConflict(Status status, String conflict) {
+    return conflict.isEmpty()
+        ? status
+        : copy(
+            status,
+            status.role(),
+            status.leader(),
+            status.transferee(),
+            status.progress(),
+            status.snapshotFailures(),
+            conflict);
+  }
+
+  /** A member that has stopped or failed does not lead, and no longer knows who does. */
+  private static Status stopped(Status status) {
+    RoleType role = RoleType.FOLLOWER;
+    return copy(status, role, 0, 0, List.of(), status.snapshotFailures(), "");
+  }
+
+  private static Status copy(
+      Status status,
+      RoleType role,
+      long leader,
+      long transferee,
+      List<Status.PeerProgress> progress,
+      int snapshotFailures,
+      String conflict) {
+    return new Status(
+        status.self(),
+        status.group(),
+        role,
+        leader,
+        status.hardState(),
+        status.last(),
+        status.durableIndex(),
+        status.appliedIndex(),
+        status.firstIndex(),
+        status.snapshotIndex(),
+        status.storageFull(),
+        status.diskStalled(),
+        transferee,
+        status.membership(),
+        progress,
+        snapshotFailures,
+        conflict);
+  }
+}
