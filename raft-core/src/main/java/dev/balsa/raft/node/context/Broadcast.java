@@ -6,13 +6,14 @@ import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Delivers host-wide events to every loop, on that loop's thread.
  *
- * <p><b>Threads.</b> Loops subscribe while the host is built; {@link #post} is for any thread.
+ * <p><b>Threads.</b> Loops subscribe while the host is built; any thread may post.
  */
 @NullMarked
 public final class Broadcast {
@@ -40,19 +41,37 @@ public final class Broadcast {
     void onDirectoryChanged();
   }
 
-  private record Subscriber(Mailbox mailbox, Receiver receiver) {}
+  private record Subscriber(Mailbox mailbox, Receiver receiver, AtomicBoolean hasBudgetEvent) {}
 
   private final List<Subscriber> subscribers = new ArrayList<>();
 
   /** Returns the position of the loop, from 0. */
   public int subscribe(Mailbox mailbox, Receiver receiver) {
-    subscribers.add(new Subscriber(mailbox, receiver));
+    subscribers.add(new Subscriber(mailbox, receiver, new AtomicBoolean()));
     return subscribers.size() - 1;
   }
 
   public void post(Consumer<Receiver> event) {
     for (Subscriber each : subscribers) {
       each.mailbox.add(Task.of(() -> event.accept(each.receiver)));
+    }
+  }
+
+  /**
+   * Posts {@link Receiver#onBudgetExceeded} to the loops that have none waiting. The event visits
+   * every group, and until it has, each group's write can pass the limit again.
+   */
+  public void postBudgetExceeded() {
+    for (Subscriber each : subscribers) {
+      if (each.hasBudgetEvent.compareAndSet(false, true)) {
+        each.mailbox.add(
+            Task.of(
+                () -> {
+                  // Before the visit, which may miss what happens during it.
+                  each.hasBudgetEvent.set(false);
+                  each.receiver.onBudgetExceeded();
+                }));
+      }
     }
   }
 }

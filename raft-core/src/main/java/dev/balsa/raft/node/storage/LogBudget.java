@@ -82,7 +82,7 @@ public final class LogBudget {
     }
     long total = compactable.addAndGet(bytes);
     if (total >= limit && total - bytes < limit && groups.get() > 1) {
-      context.loops.post(loop -> loop.onBudgetExceeded());
+      context.loops.postBudgetExceeded();
     }
   }
 
