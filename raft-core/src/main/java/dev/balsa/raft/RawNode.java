@@ -246,7 +246,8 @@ public final class RawNode {
   /**
    * Appends the current configuration with a higher {@linkplain
    * dev.balsa.raft.model.Membership#featureLevel() feature level}; ends as {@link
-   * #proposeMembership} does. The caller must have checked that every member supports the level.
+   * #proposeMembership} does. The caller must have checked that every member supports the level. A
+   * {@linkplain dev.balsa.raft.model.Membership#isLevelPending pending} level may also be set to 0.
    */
   public ProposeResult raiseFeatureLevel(int level) {
     raft.wake();
@@ -260,7 +261,9 @@ public final class RawNode {
   /**
    * Sets the feature level that all founders of a new cluster support, 0 by default. As leader,
    * this member writes it into the configuration that binds their incarnations, so a new cluster
-   * needs no extra entry for it. To be set back to 0 once they are bound.
+   * needs no extra entry for it. A negative value marks the level as {@linkplain
+   * dev.balsa.raft.model.Membership#isLevelPending pending} instead. To be set back to 0 once they
+   * are bound.
    */
   public void setFoundingFeatureLevel(int level) {
     raft.wake();

@@ -76,8 +76,11 @@ final class IncarnationBinding {
             member.memberId().incarnation() == 0
                 ? member.bound(incarnationOf(member.id()))
                 : member);
-    int level = Math.max(membership.featureLevel(), raft.settings().foundingFeatureLevel());
-    return membership.withMembers(members).withFeatureLevel(level);
+    int level = raft.settings().foundingFeatureLevel();
+    return membership
+        .withMembers(members)
+        .withFeatureLevel(Math.max(membership.featureLevel(), level))
+        .withLevelPending(level < 0 || membership.isLevelPending());
   }
 
   private long incarnationOf(long id) {

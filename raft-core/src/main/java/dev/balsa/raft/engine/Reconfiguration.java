@@ -104,14 +104,14 @@ final class Reconfiguration {
   ProposeResult raiseFeatureLevel(int level) {
     Membership current = raft.membership();
     Refusal refusal = refusalNow(null);
-    if (refusal == null && level <= current.featureLevel()) {
+    if (refusal == null && level < current.featureLevel() + (current.isLevelPending() ? 0 : 1)) {
       // What was written at a level stays in logs and snapshots, so the level never falls.
       String detail = "the feature level is " + current.featureLevel() + ", not below " + level;
       refusal = raft.refusal(Reason.INVALID_CHANGE, detail);
     }
     return refusal != null
         ? ProposeResult.refused(refusal)
-        : ProposeResult.accepted(append(current.withFeatureLevel(level)));
+        : ProposeResult.accepted(append(current.withFeatureLevel(level).withLevelPending(false)));
   }
 
   /** The data directory that left under this id during this leadership; 0 if none is known. */

@@ -100,7 +100,8 @@ public final class Changer {
             IdSet.EMPTY,
             false,
             current.featureLevel(),
-            current.founding()),
+            current.founding(),
+            current.isLevelPending()),
         null,
         "");
   }
@@ -209,7 +210,8 @@ public final class Changer {
             learnersNext,
             isJoint && autoLeave,
             current.featureLevel(),
-            current.founding());
+            current.founding(),
+            current.isLevelPending());
     // A group that lost its founding id would draw another, which lagging members refuse.
     if (!MembershipCodec.hasSpaceForFounding(isJoint ? leave(next).membership() : next)) {
       return Result.invalid(

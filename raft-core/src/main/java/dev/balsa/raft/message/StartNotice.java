@@ -12,9 +12,17 @@ import org.jspecify.annotations.NullMarked;
  * @param route sender and receiver
  * @param bootEpoch the number of the start
  * @param bootMark its random number
+ * @param levelInUse the highest feature level of the sender's groups, or -1 if none has one yet.
+ *     The notice is repeated to update it
  */
 @NullMarked
-public record StartNotice(Route route, long bootEpoch, long bootMark) implements Message {
+public record StartNotice(Route route, long bootEpoch, long bootMark, int levelInUse)
+    implements Message {
+  /** The notice of a member without a feature level in use. */
+  public StartNotice(Route route, long bootEpoch, long bootMark) {
+    this(route, bootEpoch, bootMark, -1);
+  }
+
   @Override
   public MessageType type() {
     return MessageType.START_NOTICE;

@@ -65,14 +65,17 @@ public record Founding(long id, long index) {
     private static final String PREFIX = Member.CLIENT_ADDRESS + "balsa-founding:";
     private static final int LENGTH = PREFIX.length() + 32;
     private static final Pattern LINE =
-        Pattern.compile(Pattern.quote(PREFIX) + "([0-9a-f]{16})([0-7][0-9a-f]{15})(?=\n|\\z)");
+        Pattern.compile(Pattern.quote(PREFIX) + "([0-9a-f]{16})([0-9a-f]{16})(?=\n|\\z)");
+
+    /** The bit beside the index that holds {@link Membership#isLevelPending}. */
+    private static final long LEVEL_PENDING = Long.MIN_VALUE;
 
     private Line() {}
 
     /** The members' contexts as they are stored, in the order of the members. */
     static List<String> write(Membership membership) {
       Founding founding = membership.founding();
-      String line = line(founding);
+      String line = line(founding, membership.isLevelPending());
       // Where the service uses client addresses, an earlier version must not see a false one.
       boolean hasClients = membership.members().stream().anyMatch(Line::isPreferred);
       List<String> contexts = new ArrayList<>();
@@ -92,9 +95,10 @@ public record Founding(long id, long index) {
           && members.stream().allMatch(each -> fits(each) || !LINE.matcher(each.context()).find());
     }
 
-    private static String line(Founding founding) {
+    private static String line(Founding founding, boolean isLevelPending) {
       HexFormat hex = HexFormat.of();
-      return PREFIX + hex.toHexDigits(founding.id()) + hex.toHexDigits(founding.index());
+      long index = founding.index() | (isLevelPending ? LEVEL_PENDING : 0);
+      return PREFIX + hex.toHexDigits(founding.id()) + hex.toHexDigits(index);
     }
 
     private static boolean isPreferred(Member member) {
@@ -109,6 +113,7 @@ public record Founding(long id, long index) {
     /** Moves the founding out of the contexts of a configuration that was just decoded. */
     static Membership read(Membership stored) {
       Founding founding = Founding.NONE;
+      boolean isLevelPending = false;
       List<Member> members = new ArrayList<>();
       for (Member member : stored.members()) {
         String context = member.context();
@@ -120,6 +125,8 @@ public record Founding(long id, long index) {
         if (start >= 0) {
           long id = HexFormat.fromHexDigitsToLong(line.group(1));
           long index = HexFormat.fromHexDigitsToLong(line.group(2));
+          isLevelPending = (index & LEVEL_PENDING) != 0;
+          index &= ~LEVEL_PENDING;
           // An earlier version stores any text, and what it has committed must stay readable.
           founding = id == 0 || index == 0 ? Founding.NONE : new Founding(id, index);
           context = context.substring(0, start) + context.substring(line.end());
@@ -132,7 +139,7 @@ public record Founding(long id, long index) {
                 member.autoPromote(),
                 context));
       }
-      return stored.withMembers(members).withFounding(founding);
+      return stored.withMembers(members).withFounding(founding).withLevelPending(isLevelPending);
     }
   }
 }

@@ -23,6 +23,8 @@ import java.util.Optional;
  * @param featureLevel the newest message, entry and record types that may be used, from 0
  * @param founding which founding of the group this is; {@link Founding#NONE} until a leader has
  *     drawn an id
+ * @param isLevelPending whether this is a new group that is at feature level 0 only until the level
+ *     of every founder is known. It is stored with the founding id, and false without one
  */
 public record Membership(
     EntryId id,
@@ -33,7 +35,8 @@ public record Membership(
     IdSet learnersNext,
     boolean autoLeave,
     int featureLevel,
-    Founding founding) {
+    Founding founding,
+    boolean isLevelPending) {
 
   /** The configuration of a node that has not been admitted anywhere. */
   public static final Membership NONE =
@@ -44,6 +47,7 @@ public record Membership(
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(founding, "founding");
     members = List.copyOf(members);
+    isLevelPending &= featureLevel == 0 && !founding.isNone();
     IdSet named = voters.plus(outgoingVoters).plus(learners).plus(learnersNext);
     IdSet listed = idsOf(members);
     if (!listed.equals(named)) {
@@ -68,6 +72,30 @@ public record Membership(
             "member " + MemberId.text(learnersNext.at(i)) + " is not an outgoing voter only");
       }
     }
+  }
+
+  /** A configuration whose feature level is not pending. */
+  public Membership(
+      EntryId id,
+      List<Member> members,
+      IdSet voters,
+      IdSet outgoingVoters,
+      IdSet learners,
+      IdSet learnersNext,
+      boolean autoLeave,
+      int featureLevel,
+      Founding founding) {
+    this(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        false);
   }
 
   /** A configuration without a founding id. */
@@ -124,7 +152,8 @@ public record Membership(
         learnersNext,
         autoLeave,
         featureLevel,
-        founding);
+        founding,
+        isLevelPending);
   }
 
   /** The same configuration with these descriptions of its members. */
@@ -138,7 +167,8 @@ public record Membership(
         learnersNext,
         autoLeave,
         featureLevel,
-        founding);
+        founding,
+        isLevelPending);
   }
 
   /** The same configuration at this feature level. */
@@ -152,7 +182,8 @@ public record Membership(
         learnersNext,
         autoLeave,
         featureLevel,
-        founding);
+        founding,
+        isLevelPending);
   }
 
   /** The same configuration with this founding. */
@@ -166,7 +197,23 @@ public record Membership(
         learnersNext,
         autoLeave,
         featureLevel,
-        founding);
+        founding,
+        isLevelPending);
+  }
+
+  /** The same configuration with this value of {@link #isLevelPending}. */
+  public Membership withLevelPending(boolean isLevelPending) {
+    return new Membership(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending);
   }
 
   public boolean isJoint() {

@@ -363,7 +363,8 @@ public final class RaftNode<R> implements AutoCloseable {
    * Raises the group's {@linkplain Membership#featureLevel() feature level} to {@link
    * RaftHost#supportedFeatureLevel}. Call it on the leader when all members have been upgraded and
    * no rollback is planned: from then on members of an older release are refused. A new cluster
-   * starts at the highest level that its founders share, and needs no call.
+   * starts at the highest level that its founders share, and needs no call. A new group starts at
+   * the lowest of its founders' highest levels in use.
    *
    * <p>Completes with the committed configuration, also if it had that level already. Refused with
    * {@code INVALID_CHANGE}, naming the members, unless every voter and learner answers within an

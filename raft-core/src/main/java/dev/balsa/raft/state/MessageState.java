@@ -162,6 +162,7 @@ interface MessageState {
             StartNotice notice = (StartNotice) message;
             sink.put(notice.bootEpoch());
             sink.put(notice.bootMark());
+            sink.put(notice.levelInUse());
           };
       case LOG_CHECK ->
           (message, sink) -> {

@@ -160,6 +160,7 @@ public abstract class StateSink {
     put(membership.autoLeave());
     put(membership.featureLevel());
     put(membership.founding());
+    put(membership.isLevelPending());
   }
 
   public final void put(SnapshotMetadata snapshot) {

@@ -167,4 +167,16 @@ class FoundingLineTest {
     assertThat(result.reason()).isEqualTo(Refusal.Reason.INVALID_CHANGE);
     assertThat(result.problem()).contains("no space for the founding id");
   }
+
+  @Test
+  void aPendingLevelIsStoredBesideTheIndexAndEndsWithARaise() {
+    Membership pending = of(FOUNDING, "a", "b", "c").withLevelPending(true);
+    assertThat(stored(pending)).contains("a" + PREFIX + "fedcba9876543210" + "8000000000000012");
+    assertThat(roundTrip(pending)).isEqualTo(pending).isNotEqualTo(of(FOUNDING, "a", "b", "c"));
+    Membership joint =
+        Changer.change(pending, MembershipChange.none().remove(1).remove(2)).membership();
+    assertThat(Changer.leave(joint).membership().isLevelPending()).isTrue();
+    assertThat(pending.withFeatureLevel(1).isLevelPending()).isFalse();
+    assertThat(pending.withFounding(Founding.NONE).isLevelPending()).isFalse();
+  }
 }

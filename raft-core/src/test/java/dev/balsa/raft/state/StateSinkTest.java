@@ -166,6 +166,8 @@ class StateSinkTest {
     differ(base, membership(4, base.members(), false, 1));
     differ(base, membership(3, base.members(), false, 2));
     differ(base, base.withFounding(new Founding(7, 1)));
+    Membership founded = base.withFeatureLevel(0).withFounding(new Founding(7, 1));
+    differ(founded, founded.withLevelPending(true));
     differ(base, membership(3, List.of(member(1, ONE)), false, 1));
     for (Member other :
         List.of(

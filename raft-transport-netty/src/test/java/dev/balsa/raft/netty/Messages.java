@@ -108,7 +108,8 @@ final class Messages {
               anyLong());
       case REPLACEMENT ->
           new Replacement(route, term, Replacement.Kind.values()[random.nextInt(4)], anyLong());
-      case START_NOTICE -> new StartNotice(route, anyLong(), anyLong());
+      case START_NOTICE ->
+          new StartNotice(route, anyLong(), anyLong(), Math.floorMod(anyLong(), 4) - 1);
       case LOG_CHECK ->
           new LogCheck(
               route,

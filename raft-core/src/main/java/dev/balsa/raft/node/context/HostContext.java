@@ -33,6 +33,7 @@ public final class HostContext {
   public final OwnDirectory directory;
   public final Meters metrics = new Meters();
   public final AgentThreads threads = new AgentThreads();
+  public final LevelsInUse levels = new LevelsInUse();
   public final HostState state;
   public final Repairs repairs;
 

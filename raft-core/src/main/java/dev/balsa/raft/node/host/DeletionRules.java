@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class DeletionRules {
-  private static final int TOMBSTONE_LEVEL = 1;
+  static final int TOMBSTONE_LEVEL = 1;
 
   private final HostContext context;
   private final RunningGroups groups;

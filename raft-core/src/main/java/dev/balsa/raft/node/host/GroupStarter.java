@@ -43,6 +43,7 @@ final class GroupStarter {
   private final ApplyWorker applyWorker;
   private final PeerGate gate;
   private final RunningGroups running;
+  private final StoredLevels storedLevels;
 
   private enum Use {
     /** A start was asked for and has not reached the machine yet. */
@@ -67,6 +68,7 @@ final class GroupStarter {
     this.applyWorker = applyWorker;
     this.gate = gate;
     this.running = running;
+    this.storedLevels = new StoredLevels(context, id -> running.find(id) != null);
   }
 
   /** To be called before a start; run the result if that fails. */
@@ -88,6 +90,7 @@ final class GroupStarter {
     running.requireAbsent(id);
     GroupStart.Origin origin = originOf(id, machine, given);
     Found found = lookUp(id, origin, false);
+    storedLevels.beforeStart(found.log);
     Built<R> built = build(id, machine, origin, found);
     GroupLoop<R> group = built.group;
     try {
@@ -115,6 +118,7 @@ final class GroupStarter {
                   requireNotStopping();
                   GroupStart.Origin origin = originOf(operation.group, machine, given);
                   Found found = lookUp(operation.group, origin, mayReadmit);
+                  storedLevels.beforeStart(found.log);
                   if (found.creation != null
                       && origin.isImmediate()
                       && !(machine instanceof DurableStateMachine)) {

@@ -158,8 +158,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 pin,
                 new WaitReport(context, this, core, gate.warnings()),
                 placement,
-                new FoundingLevel(
-                    context, peers.reports(), core, status.last(), applier.durable() != null),
+                new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
                 new ParkedReads(context, this, core, applier),
                 leaderTerm)
             .filter(Objects::nonNull)

@@ -57,6 +57,14 @@ public final class OwnRun {
     }
   }
 
+  /** Sends this host's level in use to these peers, unless the announcement is yet to do that. */
+  public void reportLevel(List<Long> peers) {
+    if (isAnnounced) {
+      peers.forEach(this::notice);
+      context.transport.flush();
+    }
+  }
+
   /** To be called before any message of this Ready is sent. */
   public void beforeSending(Ready ready) {
     // A process that receives nothing cannot win the election that it starts.
@@ -88,7 +96,8 @@ public final class OwnRun {
     if (reports.statesStage(peer)) {
       LogIdentity self = context.identity;
       Route route = new Route(self.member(), new MemberId(peer, reports.incarnation(peer)));
-      context.transport.send(0, new StartNotice(route, self.bootEpoch(), self.bootMark()));
+      int level = context.levels.own();
+      context.transport.send(0, new StartNotice(route, self.bootEpoch(), self.bootMark(), level));
     }
   }
 }

@@ -114,6 +114,7 @@ public final class PeerGate implements Transport.Listener {
     if (message instanceof StartNotice notice) {
       bootEpochs.highest(
           notice.route().from(), new Start(notice.bootEpoch(), notice.bootMark()), List.of());
+      context.levels.recordPeer(notice.route().from(), notice.levelInUse());
       return;
     }
     if (message instanceof LogCheck check) {

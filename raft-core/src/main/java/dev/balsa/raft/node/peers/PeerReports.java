@@ -65,7 +65,8 @@ public final class PeerReports {
     return !report.isReplacement && !bound.matches(new MemberId(bound.id(), report.incarnation));
   }
 
-  synchronized List<Long> ids() {
+  /** The peers that have connected, in ascending order. */
+  public synchronized List<Long> ids() {
     return reports.keySet().stream().sorted().toList();
   }
 }

@@ -2,51 +2,70 @@
 package dev.balsa.raft.node.reconfig;
 
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.peers.PeerReports;
+import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a new cluster at the highest feature level that all its founders support.
+ * Starts a new group at the lowest of its founders' {@linkplain LevelsInUse levels in use}: a
+ * higher one would end a rollback, and a lower one lacks features. A founder that uses no level yet
+ * counts with the highest that it supports. Until each founder's is known, the level is 0 and
+ * {@linkplain Membership#isLevelPending pending}, which any later leader finds in the log.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
 public final class FoundingLevel implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  private static final String LEVEL_ONE_ADDS =
-      "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, and log compaction for durable state machines";
+  private static final int UNKNOWN = -1;
+
+  /** What each level from 1 on adds. */
+  private static final List<String> FEATURES =
+      List.of(
+          "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, log compaction for durable state machines",
+          "exact expiry of idempotency keys and sessions");
 
   private final HostContext context;
-  private final PeerReports reports;
+  private final PeerDirectory peers;
   private final GroupCore core;
+
+  /** Whether the entries that bind founders may still raise the level. */
   private boolean isFounding;
+
+  private Membership recorded;
   private int level;
+  private long notifiedTerm;
 
   public FoundingLevel(
-      HostContext context, PeerReports reports, GroupCore core, Status atStart, boolean isDurable) {
-    this.reports = reports;
+      HostContext context, PeerDirectory peers, GroupCore core, Status atStart, boolean isDurable) {
     this.context = context;
+    this.peers = peers;
     this.core = core;
     Membership first = atStart.membership();
     // A log with entries, or one of a joining member, may belong to a cluster that is being
-    // upgraded. That one keeps its level, so that it can be rolled back. A durable state machine
-    // cannot be, and cannot compact at level 0, so it goes on founding after a restart.
+    // upgraded. That one keeps its level, so that it can be rolled back. An upgraded group gets no
+    // founding id at level 0, so one that has it was founded by this version.
     boolean isNew =
-        atStart.last().index() == atStart.snapshotIndex()
-            && first.members().stream().allMatch(member -> member.memberId().incarnation() == 0);
-    // An upgraded group gets no founding id at level 0, so one that has it was founded by this
-    // version.
+        !LevelsInUse.isDecided(first)
+            && (atStart.last().index() == atStart.snapshotIndex() || !first.founding().isNone())
+            && (first.featureLevel() == 0 || first.id().index() <= first.founding().index());
+    // A durable state machine cannot compact at level 0, so it goes on if an earlier version began.
     this.isFounding =
-        !first.members().isEmpty() && (isNew || isDurable || !first.founding().isNone());
+        !first.members().isEmpty() && (isNew || (isDurable && first.featureLevel() == 0));
+    this.recorded = first;
+    recordLevel(first);
   }
 
   /** The core binds incarnations at its tick. */
@@ -55,18 +74,59 @@ public final class FoundingLevel implements GroupPart {
     if (!isFounding) {
       return;
     }
-    Membership membership = core.status().membership();
-    isFounding = !membership.isBound();
+    Status status = core.status();
+    Membership membership = status.membership();
+    boolean isDecided = LevelsInUse.isDecided(membership);
+    boolean isCommitted = membership.id().index() <= status.hardState().commit();
+    isFounding =
+        !isDecided || !isCommitted || (membership.featureLevel() == 0 && !membership.isBound());
     int shared = isFounding ? sharedLevel(membership) : 0;
-    if (shared != level) {
-      level = shared;
+    int next = isDecided ? (membership.featureLevel() == 0 ? Math.max(0, shared) : 0) : shared;
+    if (next != level) {
+      level = next;
       core.setFoundingFeatureLevel(level);
+    }
+    if (status.role() != RoleType.LEADER) {
+      maybeNotifyLeader(status);
+    } else if (membership.isLevelPending() && isCommitted && shared >= 0 && haveReported(status)) {
+      var unused = core.raiseFeatureLevel(shared); // if refused, the next iteration tries again
     }
   }
 
-  /** Logs once for the host that a group has settled below the newest level. */
+  /** Earlier notices may be lost. This one precedes the answer for which this member is bound. */
+  private void maybeNotifyLeader(Status status) {
+    if (status.leader() != 0 && notifiedTerm != status.hardState().term()) {
+      notifiedTerm = status.hardState().term();
+      if (context.levels.own() != LevelsInUse.NONE) {
+        peers.ownRun().reportLevel(List.of(status.leader()));
+      }
+    }
+  }
+
+  /** A handshake arrives before the notice that may name a lower level than it does. */
+  private boolean haveReported(Status status) {
+    return status.progress().stream()
+        .allMatch(
+            peer ->
+                levelInUse(peer.id()) != LevelsInUse.NONE
+                    || (peer.active()
+                        && status.membership().member(peer.id()).memberId().incarnation() != 0));
+  }
+
+  private void recordLevel(Membership membership) {
+    if (context.levels.record(membership)) {
+      peers.ownRun().reportLevel(peers.reports().ids());
+    }
+  }
+
+  /** Also logs once for the host that a group has settled below the newest level. */
   @Override
   public void onStatus(Status status) {
+    if (!status.membership().id().equals(recorded.id()) || recorded.members().isEmpty()) {
+      recorded = status.membership();
+      recordLevel(recorded);
+      isFounding |= recorded.isLevelPending(); // a member that joins may become the leader
+    }
     if (isBehind(status) && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(
           "member {}: group {} runs at feature level {}, below level {}, and so lacks {}. Upgrade and start all members; then, unless a rollback is planned, call raiseFeatureLevel() or run 'balsa-kv feature-level raise'. The metric groups_below_feature_level counts such groups",
@@ -74,7 +134,9 @@ public final class FoundingLevel implements GroupPart {
           status.group(),
           status.membership().featureLevel(),
           HostSettings.FEATURE_LEVEL,
-          LEVEL_ONE_ADDS);
+          String.join(
+              ", ",
+              FEATURES.subList(Math.max(0, status.membership().featureLevel()), FEATURES.size())));
     }
   }
 
@@ -87,13 +149,35 @@ public final class FoundingLevel implements GroupPart {
         && membership.binds(status.self());
   }
 
+  /** The lowest level of any member, or {@link #UNKNOWN}. */
   private int sharedLevel(Membership membership) {
-    int shared = HostSettings.FEATURE_LEVEL;
+    int own = context.levels.own();
+    int shared = own == LevelsInUse.NONE ? HostSettings.FEATURE_LEVEL : own;
+    boolean isKnown = true;
     for (Member member : membership.members()) {
       if (member.id() != context.identity.member().id()) {
-        shared = Math.min(shared, reports.featureLevel(member.id()));
+        int theirs = levelOf(member.id());
+        isKnown &= theirs != UNKNOWN;
+        shared = theirs == UNKNOWN ? shared : Math.min(shared, theirs);
       }
     }
-    return Math.max(0, shared);
+    return isKnown || shared == 0 ? shared : UNKNOWN;
+  }
+
+  private int levelOf(long peer) {
+    int inUse = levelInUse(peer);
+    if (peers.reports().incarnation(peer) == 0) {
+      // It has not connected. That it shares a group at level 0 says nothing of its other groups.
+      return inUse > 0 ? inUse : UNKNOWN;
+    }
+    int supported = peers.reports().featureLevel(peer);
+    if (supported < 0) {
+      return Math.max(0, inUse);
+    }
+    return inUse == LevelsInUse.NONE ? supported : Math.min(inUse, supported);
+  }
+
+  private int levelInUse(long peer) {
+    return context.levels.of(new MemberId(peer, peers.reports().incarnation(peer)));
   }
 }

@@ -94,7 +94,10 @@ public final class EnvelopeReader {
       case REPLACEMENT -> of(route, term, in.getReplacement());
       case START_NOTICE ->
           new StartNotice(
-              route, in.getStartNotice().getBootEpoch(), in.getStartNotice().getBootMark());
+              route,
+              in.getStartNotice().getBootEpoch(),
+              in.getStartNotice().getBootMark(),
+              in.getStartNotice().hasLevelInUse() ? in.getStartNotice().getLevelInUse() : -1);
       case LOG_CHECK -> of(route, term, in.getLogCheck());
       case HOST_HEARTBEAT -> of(route, in.getHostHeartbeat());
       case CHANGE_MEMBERSHIP -> ChangeMessages.read(route, term, in.getChangeMembership());

@@ -145,10 +145,14 @@ public final class EnvelopeWriter {
   }
 
   private static Wire.StartNotice of(StartNotice message) {
-    return Wire.StartNotice.newBuilder()
-        .setBootEpoch(message.bootEpoch())
-        .setBootMark(message.bootMark())
-        .build();
+    Wire.StartNotice.Builder out =
+        Wire.StartNotice.newBuilder()
+            .setBootEpoch(message.bootEpoch())
+            .setBootMark(message.bootMark());
+    if (message.levelInUse() >= 0) {
+      out.setLevelInUse(message.levelInUse());
+    }
+    return out.build();
   }
 
   private static Wire.LogCheck of(LogCheck message) {
