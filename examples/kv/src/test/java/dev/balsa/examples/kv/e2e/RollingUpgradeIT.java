@@ -119,14 +119,25 @@ class RollingUpgradeIT {
       assertThat(featureLevel(last, "raise").succeeds().out()).startsWith(levelOf(Build.CURRENT));
 
       // A rollback is now refused, and the attempt does not harm the member's data.
+      Await.that(
+          "the new level on " + last.name(),
+          Cluster.SERVES,
+          () -> featureLevel(last).out().startsWith(levelOf(Build.CURRENT)));
       assertThat(last.stop()).isZero();
       last.use(release.member());
       cluster.start(last);
-      Await.that(
-          "a refusal of the released member",
-          Cluster.SERVES,
-          () -> first.log().contains("it supports feature level " + release.featureLevel()));
-      assertThat(cluster.client(last).serves()).isFalse();
+      if (release.featureLevel() == 0) {
+        Await.that(
+            "a refusal of the released member",
+            Cluster.SERVES,
+            () -> first.log().contains("it supports feature level 0"));
+        assertThat(cluster.client(last).serves()).isFalse();
+      } else {
+        // This release reads the level in its own log.
+        Await.that("the end of the released member", Cluster.SERVES, () -> !last.isAlive());
+        assertThat(last.awaitEnd()).isNotZero();
+        assertThat(last.log()).contains("is at feature level " + Build.CURRENT.featureLevel());
+      }
       last.kill();
       start(last, Build.CURRENT, load);
       load.stop();

@@ -73,6 +73,8 @@ class ServiceUpgradeIT {
     third.stop();
     start(third, Build.CURRENT);
 
+    // So must a group that is created when all members run the current build.
+    clients.add(ServiceClient.create(5, members, level));
     stopLoad();
     clients.remove(toDelete);
     delete(toDelete.group());
