@@ -261,9 +261,9 @@ public final class RawNode {
   /**
    * Sets the feature level that all founders of a new cluster support, 0 by default. As leader,
    * this member writes it into the configuration that binds their incarnations, so a new cluster
-   * needs no extra entry for it. A negative value marks the level as {@linkplain
-   * dev.balsa.raft.model.Membership#isLevelPending pending} instead. To be set back to 0 once they
-   * are bound.
+   * needs no extra entry for it. Negative while it is not known. Unless it is 0, the group's first
+   * entry marks the level as {@linkplain dev.balsa.raft.model.Membership#isLevelPending pending}.
+   * To be set back to 0 once they are bound.
    */
   public void setFoundingFeatureLevel(int level) {
     raft.wake();

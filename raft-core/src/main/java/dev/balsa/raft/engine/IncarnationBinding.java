@@ -76,11 +76,8 @@ final class IncarnationBinding {
             member.memberId().incarnation() == 0
                 ? member.bound(incarnationOf(member.id()))
                 : member);
-    int level = raft.settings().foundingFeatureLevel();
-    return membership
-        .withMembers(members)
-        .withFeatureLevel(Math.max(membership.featureLevel(), level))
-        .withLevelPending(level < 0 || membership.isLevelPending());
+    int level = Math.max(membership.featureLevel(), raft.settings().foundingFeatureLevel());
+    return membership.withMembers(members).withFeatureLevel(level);
   }
 
   private long incarnationOf(long id) {

@@ -193,7 +193,8 @@ final class Reconfiguration {
     Membership first =
         raft.foundings().isNew() ? raft.foundings().introduction(leader.nextId().index()) : null;
     if (first != null) {
-      append(first);
+      // A change may come before the binding that sets the level, and must not end the decision.
+      append(first.withLevelPending(raft.settings().foundingFeatureLevel() != 0));
     }
     return first != null;
   }

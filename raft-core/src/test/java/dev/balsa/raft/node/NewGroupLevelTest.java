@@ -158,6 +158,25 @@ class NewGroupLevelTest {
   }
 
   @Test
+  void changeBeforeTheFirstBindingLeavesTheLevelOpen() {
+    cluster.crash(3);
+    for (long id = 1; id <= 2; id++) {
+      var started = cluster.member(id).host.groupAsync(1, new Tally(), founders(1, 2, 3));
+      await(started);
+      cluster.member(id).nodes.put(1L, started.join());
+    }
+    cluster.tickUntil(() -> cluster.member(1).status().hardState().commit() > 0);
+    assertThat(leader(1).status().membership().members())
+        .allMatch(member -> member.memberId().incarnation() == 0);
+    Member stated = Member.of(4, "m4").bound(400);
+    await(leader(1).forceMembershipChange(MembershipChange.none().addLearner(stated)));
+    await(cluster.member(4).host.joinAsync(1, new Tally(), founders(1, 2, 3)));
+    settled(1);
+    cluster.start(3);
+    assertThat(start(1, 1, 2, 3).featureLevel()).isEqualTo(NEWEST);
+  }
+
+  @Test
   void newClusterReachesTheNewestLevelWhenItsMissingFounderIsRemoved() {
     cluster.crash(3);
     assertThat(start(1, 1, 2, 3).featureLevel()).isZero();

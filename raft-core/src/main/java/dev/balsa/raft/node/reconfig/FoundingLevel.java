@@ -105,12 +105,14 @@ public final class FoundingLevel implements GroupPart {
 
   /** A handshake arrives before the notice that may name a lower level than it does. */
   private boolean haveReported(Status status) {
-    return status.progress().stream()
-        .allMatch(
-            peer ->
-                levelInUse(peer.id()) != LevelsInUse.NONE
-                    || (peer.active()
-                        && status.membership().member(peer.id()).memberId().incarnation() != 0));
+    return status.membership().binds(status.self()) // until then the first binding sets the level
+        && status.progress().stream()
+            .allMatch(
+                peer ->
+                    levelInUse(peer.id()) != LevelsInUse.NONE
+                        || (peer.active()
+                            && status.membership().member(peer.id()).memberId().incarnation()
+                                != 0));
   }
 
   private void recordLevel(Membership membership) {

@@ -99,7 +99,8 @@ public final class Configurations implements Checker {
   private static boolean isFounding(Membership previous, Membership next) {
     return next.id().index() == 1
         && !next.founding().isNone()
-        && next.equals(previous.withFounding(next.founding()).at(next.id()));
+        && next.withLevelPending(false)
+            .equals(previous.withFounding(next.founding()).at(next.id()));
   }
 
   @Override
