@@ -247,7 +247,9 @@ public final class PeerGate implements Transport.Listener {
       return outdated;
     }
     peers.reports().record(handshake);
-    int required = requiredFeatureLevel(from.id());
+    // No group runs above this release's level, so only an older peer costs a look at each.
+    boolean isOlder = handshake.featureLevel() < HostSettings.FEATURE_LEVEL;
+    int required = isOlder ? requiredFeatureLevel(from.id()) : 0;
     if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
       // It could not read what the group may have written since the level was raised.
       refusalLog.warn(
