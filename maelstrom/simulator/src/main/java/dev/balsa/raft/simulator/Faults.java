@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Lulls;
 import dev.balsa.raft.simulator.nemesis.Strike;
@@ -30,16 +31,19 @@ public final class Faults {
   private final boolean mustRecover;
   private final boolean repair;
   private final boolean withoutPreVote;
+  private final Focus focus;
 
   private Faults(Plan plan) {
-    this(plan, true, false, false);
+    this(plan, true, false, false, Focus.NONE);
   }
 
-  private Faults(Plan plan, boolean mustRecover, boolean repair, boolean withoutPreVote) {
+  private Faults(
+      Plan plan, boolean mustRecover, boolean repair, boolean withoutPreVote, Focus focus) {
     this.plan = plan;
     this.mustRecover = mustRecover;
     this.repair = repair;
     this.withoutPreVote = withoutPreVote;
+    this.focus = focus;
   }
 
   /** A world in which nothing fails. */
@@ -92,7 +96,7 @@ public final class Faults {
    * it must do nothing wrong, and each member that stops must say what is damaged.
    */
   public Faults beyondRecovery() {
-    return new Faults(plan, false, repair, withoutPreVote);
+    return new Faults(plan, false, repair, withoutPreVote, focus);
   }
 
   /**
@@ -134,12 +138,71 @@ public final class Faults {
 
   /** These faults, for members that run with {@code NodeOptions.repair} on. */
   public Faults withRepair() {
-    return new Faults(plan, mustRecover, true, withoutPreVote);
+    return new Faults(plan, mustRecover, true, withoutPreVote, focus);
   }
 
   /** These faults, for members that never run with pre-vote. Otherwise each seed draws that. */
   public Faults withoutPreVote() {
-    return new Faults(plan, mustRecover, repair, true);
+    return new Faults(plan, mustRecover, repair, true, focus);
+  }
+
+  /**
+   * These faults, with the options, further groups and checks of a focused profile.
+   *
+   * @param profile {@code sessions}, {@code durable}, {@code group-churn} or {@code sleep}
+   * @throws IllegalArgumentException if it is none of these
+   */
+  public Faults focusedOn(String profile) {
+    for (Focus each : Focus.values()) {
+      if (each.profile().equals(profile)) {
+        return new Faults(plan, mustRecover, repair, withoutPreVote, each);
+      }
+    }
+    throw new IllegalArgumentException(
+        "there is no focus " + profile + "; use sessions, durable, group-churn or sleep");
+  }
+
+  /** The name that was given to {@link #focusedOn}; empty if none was. */
+  public String focus() {
+    return focus.profile();
+  }
+
+  Focus area() {
+    return focus;
+  }
+
+  /** Each seed has the first kinds, and each of the others with a chance of two in three. */
+  static Faults focused(Focus focus, List<FaultKind> always, FaultKind... others) {
+    Plan plan =
+        (chance, horizon) ->
+            Stream.concat(
+                    always.stream(),
+                    Arrays.stream(others).filter(kind -> !chance.fork("has " + kind).oneIn(3)))
+                .flatMap(kind -> kind.strikes(chance, horizon));
+    return new Faults(plan, true, false, false, focus);
+  }
+
+  /**
+   * Adds one of these kinds to two of three rounds. It ends in that round's opening or the next.
+   */
+  Faults inRounds(FaultKind... kinds) {
+    Plan rounds =
+        (chance, horizon) -> {
+          SeededRandom own = chance.fork("rounds");
+          List<Strike> strikes = new ArrayList<>();
+          for (long at = Focus.ROUND_NANOS; at < horizon; at += Focus.ROUND_NANOS) {
+            long begin = own.between(0, Focus.OPENING_NANOS);
+            long length =
+                own.between(1, Focus.OPENING_NANOS - begin + 1)
+                    + (own.oneIn(2) ? Focus.ROUND_NANOS : 0);
+            if (!own.oneIn(3)) {
+              strikes.add(
+                  new Strike(kinds[own.below(kinds.length)], at + begin, length, own.nextLong()));
+            }
+          }
+          return Stream.concat(plan.draw(chance, horizon), strikes.stream());
+        };
+    return new Faults(rounds, mustRecover, repair, withoutPreVote, focus);
   }
 
   /** Whether the members run with repair on. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.List;
  */
 public record Profile(String name, String story, int members, Duration duration, Faults faults) {
   private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Duration HALF_MINUTE = Duration.ofSeconds(30);
 
   /** The profile for everything: each seed draws its own faults. */
   public static final Profile SWARM =
@@ -318,7 +320,91 @@ public record Profile(String name, String story, int members, Duration duration,
               3,
               MINUTE,
               Faults.operator()),
-          new Profile("operator-5", "operator with five members", 5, MINUTE, Faults.operator()));
+          new Profile("operator-5", "operator with five members", 5, MINUTE, Faults.operator()),
+          new Profile(
+              "sessions",
+              "keys and sessions are retried, delayed and expire, while replicas restart",
+              3,
+              HALF_MINUTE,
+              Faults.focused(
+                  Focus.SESSIONS,
+                  List.of(FaultKind.TRANSFER, FaultKind.LATE_REQUESTS, FaultKind.CRASH),
+                  FaultKind.ISOLATION,
+                  FaultKind.DEAFNESS,
+                  FaultKind.PAUSE,
+                  FaultKind.LOSS,
+                  FaultKind.DUPLICATION,
+                  FaultKind.DELAY,
+                  FaultKind.STRAYS,
+                  FaultKind.STALE_REPLIES,
+                  FaultKind.POWER_CUT)),
+          new Profile(
+              "durable",
+              "databases crash, are lost, flush late and exchange checkpoints",
+              3,
+              HALF_MINUTE,
+              Faults.focused(
+                  Focus.DURABLE,
+                  List.of(
+                      FaultKind.TRANSFER,
+                      FaultKind.CRASH,
+                      FaultKind.CRASH_IN_MAINTENANCE,
+                      FaultKind.SNAPSHOT_REQUEST),
+                  FaultKind.CRASH_IN_APPLY,
+                  FaultKind.CRASH_AT_SNAPSHOT,
+                  FaultKind.CRASH_AT_IO,
+                  FaultKind.LOST_DATABASE,
+                  FaultKind.OLDER_DATABASE,
+                  FaultKind.TORN_POWER_CUT,
+                  FaultKind.ISOLATION,
+                  FaultKind.SLOW_SNAPSHOTS,
+                  FaultKind.BROKEN_SNAPSHOTS,
+                  FaultKind.SLOW_DISK)),
+          new Profile(
+              "group-churn",
+              "replicas are stopped, deleted and readmitted amid elections and late replies",
+              3,
+              HALF_MINUTE,
+              Faults.focused(
+                  Focus.GROUP_CHURN,
+                  List.of(
+                      FaultKind.TRANSFER,
+                      FaultKind.STALE_REPLIES,
+                      FaultKind.SLOW_SNAPSHOTS,
+                      FaultKind.FULL_DISK),
+                  FaultKind.LATE_REQUESTS,
+                  FaultKind.CRASH,
+                  FaultKind.CRASH_AT_IO,
+                  FaultKind.ISOLATION,
+                  FaultKind.DELAY,
+                  FaultKind.DUPLICATION,
+                  FaultKind.REORDERING,
+                  FaultKind.STRAYS,
+                  FaultKind.SLOW_DISK,
+                  FaultKind.STALLED_DISK)),
+          new Profile(
+              "sleep",
+              "idle groups sleep while replicas, hosts and links fail",
+              3,
+              MINUTE,
+              Faults.focused(
+                      Focus.SLEEP,
+                      List.of(FaultKind.TRANSFER, FaultKind.STALE_REPLIES),
+                      FaultKind.DELAY,
+                      FaultKind.REORDERING,
+                      FaultKind.LATE_REQUESTS)
+                  .inRounds(
+                      FaultKind.CRASH,
+                      FaultKind.CRASH,
+                      FaultKind.CRASH,
+                      FaultKind.ISOLATION,
+                      FaultKind.ISOLATION,
+                      FaultKind.DEAFNESS,
+                      FaultKind.MUTENESS,
+                      FaultKind.PAUSE,
+                      FaultKind.LOSS,
+                      FaultKind.OLD_MESSAGES,
+                      FaultKind.CONNECTION_RESET)));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

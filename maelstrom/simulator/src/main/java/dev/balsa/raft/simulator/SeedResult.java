@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.check.Operations;
+import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.mistake.OperatorRun;
@@ -68,6 +69,8 @@ public record SeedResult(
   static SeedResult of(long seed, World<?> world, Nemesis nemesis, Judgement judgement) {
     Operations operations = world.checkers().operations();
     var violation = world.verdict().violation();
+    // Elsewhere they would hide that the service itself was hardly exercised.
+    boolean countsShards = world.focus() != Focus.NONE;
     SortedSet<String> marks = world.marks().reached();
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
@@ -78,8 +81,8 @@ public record SeedResult(
         world.trace().hash(),
         world.trace().count(),
         world.scheduler().now(),
-        operations.acknowledged(),
-        operations.reads(),
+        operations.acknowledged() + (countsShards ? world.shards().writes() : 0),
+        operations.reads() + (countsShards ? world.shards().reads() : 0),
         operations.refused(),
         operations.unknown(),
         world.checkers().elections().leaders(),

@@ -225,6 +225,7 @@ public final class Simulation<R> {
             faults.mustRecover(),
             faults.hasRepair(),
             faults.isWithoutPreVote(),
+            faults.area(),
             wiring);
     SeededRandom chance = SeededRandom.ofSeed(seed);
     List<Strike> strikes = faults.draw(chance, duration.toNanos());

@@ -34,6 +34,8 @@ public enum Property {
   INVARIANT("Invariant"),
   /** Each proposal ends, once, and in the way that it was said to. */
   OUTCOMES("Outcomes"),
+  /** A key or sequence number runs once, and nothing expires early or is rejected without cause. */
+  SESSIONS("Sessions"),
   /** A leader answers a read only when a quorum has followed it since the read began. */
   READ_CONFIRMATION("Read Confirmation"),
   /** Only who may win is encouraged to stand. */

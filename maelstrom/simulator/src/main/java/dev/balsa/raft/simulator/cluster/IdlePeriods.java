@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import dev.balsa.raft.model.RoleType;
-import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -17,9 +13,11 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class IdlePeriods {
   private final SeededRandom chance;
+  private final Focus focus;
   private long stepsLeft;
 
-  IdlePeriods(SeededRandom chance) {
+  IdlePeriods(SeededRandom chance, Focus focus) {
+    this.focus = focus;
     this.chance = chance;
   }
 
@@ -27,32 +25,19 @@ final class IdlePeriods {
     return stepsLeft > 0;
   }
 
+  /** In a run with rounds: whether the shard gets requests until the next step. */
+  void set(boolean isIdle) {
+    stepsLeft = isIdle ? 1 : 0;
+  }
+
   /** One step of the shard's operator; {@code isOpen} while faults are injected. */
   void advance(boolean isOpen, List<ShardReplica> replicas) {
     if (!isOpen) {
-      stepsLeft = isIdle() && !haveOneLeader(replicas) ? 1 : 0;
+      stepsLeft = isIdle() && !SleepLiveness.haveOneLeader(replicas) ? 1 : 0;
     } else if (isIdle()) {
       stepsLeft--;
-    } else if (chance.oneIn(8)) {
-      stepsLeft = chance.between(5, 50);
+    } else if (chance.oneIn(focus.idleOneIn)) {
+      stepsLeft = chance.between(5, focus.maxIdleSteps);
     }
-  }
-
-  private static boolean haveOneLeader(List<ShardReplica> replicas) {
-    List<Status> all = new ArrayList<>();
-    for (ShardReplica replica : replicas) {
-      RaftNode<Long> node = replica.node();
-      if (node == null) {
-        return false;
-      }
-      all.add(node.status());
-    }
-    return all.stream()
-        .filter(status -> status.role() == RoleType.LEADER)
-        .anyMatch(leader -> all.stream().allMatch(status -> follows(status, leader)));
-  }
-
-  private static boolean follows(Status status, Status leader) {
-    return status.leader() == leader.self().id() && status.appliedIndex() == leader.last().index();
   }
 }

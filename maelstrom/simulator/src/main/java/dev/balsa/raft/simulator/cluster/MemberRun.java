@@ -51,10 +51,9 @@ final class MemberRun<R> implements Turns.Member {
   /** Whom it was told of before it was a member; null for one of the first. */
   private final Members contacts;
 
-  /** Those of its agents that are not turned as the others are; null if it has none. */
+  /** Turned at the pace of the disk; null if the loop writes the log. */
   private final Agent log;
 
-  private final Agent snapshots;
   private final List<Turns> turns = new ArrayList<>();
   private final List<Runnable> onCrash = new ArrayList<>();
 
@@ -82,11 +81,16 @@ final class MemberRun<R> implements Turns.Member {
     transport = new SimulatedTransport(world.transports(), member);
     machine = member.machines().create();
     RaftHost.Builder builder = RaftHost.manualBuilder(member.clock()::nanos);
+    if (world.focus() != Focus.NONE) {
+      // Shards may be durable.
+      member.machines().useDirectory();
+    }
     if (member.machines().directory() != null) {
       builder.machineDirectory(member.machines().directory());
     }
     host =
         builder
+            .backgroundThreads(world.chance().fork("background threads").oneIn(2) ? 1 : 3)
             .storage(storage)
             .transport(wiring.transport(member.id(), transport))
             .options(drawOptions())
@@ -105,7 +109,7 @@ final class MemberRun<R> implements Turns.Member {
     node.terminated().whenComplete((done, failure) -> leadership.onTerminated());
     List<Agent> agents = host.agents();
     log = find(agents, "log");
-    snapshots = find(agents, "snapshot");
+
     agents.forEach(agent -> turns.add(new Turns(agent, this, () -> world.scheduler().now())));
     instance = new Instance<>(node, machine.delegate(), world.checkers().operations());
     service = world.conversation().onStart(instance);
@@ -119,7 +123,9 @@ final class MemberRun<R> implements Turns.Member {
   private NodeOptions drawOptions() {
     boolean isSwitched =
         !world.options().preVote() && !world.isWithoutPreVote() && member.chance().oneIn(3);
-    return isSwitched ? Settings.drawWithPreVote(world.chance(), world.repairs()) : world.options();
+    return isSwitched
+        ? Settings.drawWithPreVote(world.chance(), world.repairs(), world.focus())
+        : world.options();
   }
 
   private static Agent find(List<Agent> agents, String name) {
@@ -311,7 +317,8 @@ final class MemberRun<R> implements Turns.Member {
     if (agent == log) {
       return member.disk().drawLatency();
     }
-    return agent == snapshots ? world.drawLongTurnDelay() : world.drawTurnDelay();
+    boolean isSlow = agent.name().startsWith("snapshot") || agent.name().startsWith("database");
+    return isSlow ? world.drawLongTurnDelay() : world.drawTurnDelay();
   }
 
   @Override

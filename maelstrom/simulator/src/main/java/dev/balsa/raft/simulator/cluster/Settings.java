@@ -25,14 +25,37 @@ public final class Settings {
   }
 
   /** The same, with repair on or off, and perhaps with pre-vote off in every seed. */
-  static NodeOptions draw(SeededRandom chance, boolean repair, boolean withoutPreVote) {
-    NodeOptions.Builder builder = builder(chance).repair(repair);
+  static NodeOptions draw(
+      SeededRandom chance, boolean repair, boolean withoutPreVote, Focus focus) {
+    NodeOptions.Builder builder = builder(chance, focus).repair(repair);
     return (withoutPreVote ? builder.preVote(false) : builder).build();
   }
 
   /** The same, for a member on which pre-vote has been switched on. */
-  static NodeOptions drawWithPreVote(SeededRandom chance, boolean repair) {
-    return builder(chance).repair(repair).preVote(true).build();
+  static NodeOptions drawWithPreVote(SeededRandom chance, boolean repair, Focus focus) {
+    return builder(chance, focus).repair(repair).preVote(true).build();
+  }
+
+  /** A focused run has short timeouts and logs, so that elections and snapshots are frequent. */
+  private static NodeOptions.Builder builder(SeededRandom chance, Focus focus) {
+    NodeOptions.Builder builder = builder(chance);
+    if (focus == Focus.NONE) {
+      return builder;
+    }
+    SeededRandom own = chance.fork("focus settings");
+    int electionTicks = (int) own.between(MIN_ELECTION_TICKS, 22);
+    builder
+        .electionTicks(electionTicks)
+        // With rare heartbeats, no host could restart without falling silent.
+        .heartbeatTicks((int) own.between(3, focus == Focus.SLEEP ? 4 : electionTicks / 2))
+        .snapshotEvery(own.logUniform(focus == Focus.SESSIONS ? 20 : 5, 60))
+        .snapshotEveryBytes(Long.MAX_VALUE)
+        .trailingEntries(own.logUniform(1, 20) - 1)
+        .sleepAfterTicks((int) own.logUniform(1, 20));
+    if (own.oneIn(3)) {
+      builder.loops(2).logOnLoop(false).applyOnLoop(false);
+    }
+    return focus == Focus.SLEEP ? builder.preVote(true).checkQuorum(true) : builder;
   }
 
   private static NodeOptions.Builder builder(SeededRandom chance) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
@@ -10,7 +11,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import java.nio.ByteBuffer;
+import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,62 +20,119 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group beside the main one, and the operator who creates it, restarts its replicas, has one
- * deleted and readmitted, and at last deletes it on every host.
+ * One group beside the main one, and the operator who creates it, restarts its replicas, has them
+ * deleted and readmitted one at a time, and at last deletes it on every host.
  */
 @NullMarked
 final class Shard {
+  private static final long MAX_AMBUSH_NANOS = 30_000_000;
+
   private enum Phase {
     SERVING,
     /** One replica is removed from the membership, or not, and then deleted. */
     EVICTING,
-    /**
-     * That replica is readmitted. The shard stays in this phase: two must not forget their logs.
-     */
+    /** That replica is readmitted, and has yet to catch up: two must not forget their logs. */
     READMITTED,
     DELETING
   }
 
-  final ShardSafety safety;
+  private final World<?> world;
+  private final Focus focus;
+  private final long group;
+  private final ShardSafety safety;
   private final SeededRandom chance;
   private final IdlePeriods idlePeriods;
   private final List<ShardReplica> replicas = new ArrayList<>();
-  private final ShardReplica evicted;
-  private final boolean removesFirst;
-  private final boolean repairs;
+  private final ShardClients clients;
+  private final SleepLiveness liveness;
+  private ShardReplica evicted;
+  private boolean removesFirst;
 
   /** Whether all replicas have been bound at feature level 1, which their repair needs. */
   private boolean isBound;
 
   private Phase phase = Phase.SERVING;
-  private long lastCommand;
-
-  /** The latest command that each host has seen succeed. */
-  private final Map<Long, Long> served = new TreeMap<>();
-
-  private long lastCommandWithFaults;
+  private long readmittedAt;
+  private long lastFaultAt;
+  private boolean hasRecovered;
 
   Shard(World<?> world, long group, List<SimulatedMember<?>> hosts) {
+    this.world = world;
+    this.focus = world.focus();
+    this.group = group;
     this.safety = new ShardSafety(world.verdict(), group);
     this.chance = world.chance().fork("shard", group);
-    this.idlePeriods = new IdlePeriods(world.chance().fork("idle periods", group));
+    this.idlePeriods = new IdlePeriods(world.chance().fork("idle periods", group), focus);
     Map<Long, String> addresses = new TreeMap<>();
     hosts.forEach(host -> addresses.put(host.id(), World.addressOf(host.id())));
+    boolean isDurable = focus == Focus.DURABLE || (focus != Focus.NONE && chance.oneIn(3));
     for (SimulatedMember<?> host : hosts) {
-      replicas.add(new ShardReplica(world, host, group, Members.of(addresses), safety));
+      replicas.add(
+          new ShardReplica(
+              world,
+              host,
+              group,
+              Members.of(addresses),
+              safety,
+              isDurable,
+              replica -> maybeAmbush(replica, 5)));
     }
-    this.evicted = replicas.get(chance.below(replicas.size()));
-    this.removesFirst = chance.oneIn(2);
-    this.repairs = world.repairs();
+    this.evicted = replicas.get(0);
+    this.clients = new ShardClients(world, safety, group, replicas);
+    this.liveness = new SleepLiveness(world, safety, replicas);
+  }
+
+  ShardReplica replicaAt(long member) {
+    for (ShardReplica replica : replicas) {
+      if (replica.member.id() == member) {
+        return replica;
+      }
+    }
+    throw new IllegalStateException("m" + member + " has no replica of group " + group);
   }
 
   void onSend(Message message) {
     safety.onSend(message);
-    for (ShardReplica replica : replicas) {
-      if (replica.member.id() == message.from()) {
-        replica.onSend();
-      }
+    liveness.onSend();
+    replicaAt(message.from()).onSend();
+  }
+
+  void onTrace(ShardReplica replica, TraceEvent event) {
+    safety.onTrace(replica.member.id(), event);
+    replica.onTrace(event);
+    maybeAmbush(replica, ambushOneIn(event));
+  }
+
+  /** Stops or deletes the replica within moments. */
+  private void maybeAmbush(ShardReplica replica, int oneIn) {
+    if (focus != Focus.NONE && chance.oneIn(oneIn)) {
+      world
+          .scheduler()
+          .after(
+              chance.logUniform(10_000, MAX_AMBUSH_NANOS),
+              () -> {
+                if (mayDisturb()
+                    && replica.run() != null
+                    && !(chance.oneIn(3) && maybeEvict(replica))) {
+                  stop(replica);
+                }
+              });
     }
+  }
+
+  /**
+   * A stop at a random time would seldom meet an election, a transfer or a write that waits. 0 is
+   * never.
+   */
+  private int ambushOneIn(TraceEvent event) {
+    if (event instanceof TraceEvent.Received received
+        && received.message() instanceof InstallSnapshot) {
+      return 4;
+    }
+    if (event instanceof TraceEvent.StorageFull disk && disk.full()) {
+      return 2;
+    }
+    return event instanceof TraceEvent.RoleChanged ? focus.stopOneIn : 0;
   }
 
   boolean isGone() {
@@ -82,36 +140,78 @@ final class Shard {
         && replicas.stream().allMatch(each -> each.isLost() || each.isDeleted());
   }
 
-  /** Whether it is deleted everywhere, or every replica has served a command since the healing. */
+  /** Whether it is deleted everywhere, or every replica has served since the healing. */
   boolean hasRecovered() {
-    return isGone()
-        || (phase != Phase.DELETING
-            && replicas.stream()
-                .allMatch(
-                    each -> served.getOrDefault(each.member.id(), 0L) > lastCommandWithFaults));
+    return (phase == Phase.DELETING ? isGone() : hasRecovered) && history().isComplete();
   }
 
-  /** Takes the next steps; {@code isOpen} while faults are injected. */
-  void advance(boolean isOpen) {
+  private boolean haveAllServed(long afterNanos) {
+    return replicas.stream().allMatch(each -> clients.hasServed(each, afterNanos));
+  }
+
+  ShardHistory history() {
+    return clients.history();
+  }
+
+  /** Takes the next steps. */
+  void advance() {
+    boolean isOpen = world.isOpen();
+    boolean disturbs = mayDisturb();
     if (replicas.stream().anyMatch(ShardReplica::isLost)
-        || (repairs && !isRepairable())
-        || (isOpen && chance.oneIn(80))) {
+        || (world.repairs() && !isRepairable())
+        || (disturbs && chance.oneIn(focus.deleteOneIn))) {
       phase = Phase.DELETING;
-    } else if (isOpen
-        && !repairs
-        && phase == Phase.SERVING
-        && replicas.size() > 2
-        && served.size() > 2
-        && chance.oneIn(15)) {
-      phase = Phase.EVICTING;
+    } else if (phase == Phase.READMITTED && hasCaughtUp()) {
+      phase = Phase.SERVING;
+    } else if (disturbs && chance.oneIn(focus.evictOneIn)) {
+      maybeEvict(drawVictim());
     }
-    idlePeriods.advance(isOpen, replicas);
+    if (focus == Focus.SLEEP && isOpen) {
+      idlePeriods.set(!needsRequests() && !(disturbs && chance.oneIn(10)));
+    } else {
+      idlePeriods.advance(isOpen, replicas);
+    }
     for (ShardReplica replica : replicas) {
       if (replica.isIdle() && !chance.oneIn(3)) {
         advance(replica, isOpen);
       }
     }
-    lastCommandWithFaults = isOpen ? lastCommand : lastCommandWithFaults;
+    if (focus == Focus.SLEEP
+        && phase != Phase.DELETING
+        && idlePeriods.isIdle()
+        && haveAllServed(0)) {
+      liveness.check(phase == Phase.SERVING ? null : evicted);
+    } else {
+      liveness.reset();
+    }
+    lastFaultAt = isOpen ? world.scheduler().now() : lastFaultAt;
+    hasRecovered =
+        phase != Phase.DELETING && haveAllServed(lastFaultAt) && clients.advanceExpiryTest();
+  }
+
+  private boolean mayDisturb() {
+    return world.isOpen() && !focus.isQuiet(world.scheduler().now());
+  }
+
+  /** Whether the next eviction waits for requests, and they would hide no lost wake-up. */
+  private boolean needsRequests() {
+    return !haveAllServed(0)
+        || (phase == Phase.READMITTED && SleepLiveness.haveOneLeader(replicas));
+  }
+
+  /** The leader half of the time. */
+  private ShardReplica drawVictim() {
+    ShardReplica any = replicas.get(chance.below(replicas.size()));
+    return chance.oneIn(2) ? any : replicas.stream().filter(Shard::leads).findFirst().orElse(any);
+  }
+
+  private static boolean leads(ShardReplica replica) {
+    ShardReplica.Run run = replica.run();
+    return run != null && run.node().status().role() == RoleType.LEADER;
+  }
+
+  private boolean hasCaughtUp() {
+    return clients.hasServed(evicted, readmittedAt) && evicted.isBoundVoter();
   }
 
   /**
@@ -124,46 +224,90 @@ final class Shard {
   }
 
   private void advance(ShardReplica replica, boolean isOpen) {
-    RaftNode<Long> node = replica.node();
-    boolean isEvicted = replica.equals(evicted) && phase != Phase.SERVING;
+    ShardReplica.Run run = replica.run();
     if (phase == Phase.DELETING) {
       if (!replica.isDeleted()) {
         replica.delete(true);
       } else if (chance.oneIn(10)) {
         replica.requireRefusal();
       }
-    } else if (isEvicted && phase == Phase.EVICTING) {
-      evict(node);
-    } else if (node == null) {
-      replica.start(isEvicted);
-    } else {
-      maybeReconfigure(replica, node);
-      if (!idlePeriods.isIdle()) {
-        propose(replica, node);
+    } else if (phase == Phase.EVICTING && replica.equals(evicted)) {
+      evict(run);
+    } else if (run == null) {
+      if (!isOpen || !haveAllServed(0) || (mayDisturb() && !replica.staysDown())) {
+        start(replica);
       }
-      if (isOpen && chance.oneIn(idlePeriods.isIdle() ? 40 : 12)) {
-        replica.stop();
-        if (chance.oneIn(2)) {
-          replica.start(isEvicted);
-        }
+    } else if (mayDisturb() && chance.oneIn(focus.stopOneIn * (idlePeriods.isIdle() ? 3L : 1))) {
+      stop(replica);
+    } else {
+      maybeReconfigure(replica, run.node());
+      if (!idlePeriods.isIdle() && (isOpen || !haveAllServed(lastFaultAt))) {
+        use(replica, run.node(), isOpen);
       }
     }
   }
 
-  private void evict(@Nullable RaftNode<Long> node) {
+  private void start(ShardReplica replica) {
+    replica.start(phase == Phase.READMITTED && replica.equals(evicted));
+  }
+
+  private void stop(ShardReplica replica) {
+    replica.stop();
+    // The eviction or deletion would otherwise race with the start.
+    boolean mayStart =
+        phase != Phase.DELETING && !(phase == Phase.EVICTING && replica.equals(evicted));
+    if (mayStart && chance.oneIn(2) && replica.member.isRunning()) {
+      start(replica);
+    } else {
+      replica.keepDown();
+    }
+  }
+
+  @SuppressWarnings("FutureReturnValueIgnored") // Either may fail; the checkers see what follows.
+  private void use(ShardReplica replica, RaftNode<?> node, boolean isOpen) {
+    ShardReplica.Run stopped = replica.stoppedRun();
+    if (isOpen && chance.oneIn(40)) {
+      replica.member.run(() -> node.transferLeadership(0));
+    } else if (isOpen && chance.oneIn(40)) {
+      replica.member.run(node::takeSnapshot);
+    } else if (stopped != null && chance.oneIn(40)) {
+      clients.callStopped(replica, stopped);
+    } else {
+      clients.callAt(replica);
+    }
+  }
+
+  /** Returns whether the eviction has begun. */
+  private boolean maybeEvict(ShardReplica victim) {
+    if (world.repairs() || phase != Phase.SERVING || replicas.size() < 3 || !haveAllServed(0)) {
+      return false;
+    }
+    phase = Phase.EVICTING;
+    evicted = victim;
+    // A removal would wake the group before the deletion.
+    removesFirst = focus != Focus.SLEEP && chance.oneIn(2);
+    if (victim.isIdle()) {
+      evict(victim.run());
+    }
+    return true;
+  }
+
+  private void evict(ShardReplica.@Nullable Run run) {
     if (evicted.isDeleted()) {
       phase = Phase.READMITTED;
-    } else if (node != null && node.state() == NodeState.REMOVED) {
+      readmittedAt = world.scheduler().now();
+      evicted.keepDown();
+    } else if (run != null && run.node().state() == NodeState.REMOVED) {
       evicted.delete(false);
-    } else if (node == null || !removesFirst || chance.oneIn(10)) {
+    } else if (run == null || !removesFirst || chance.oneIn(10)) {
       evicted.delete(true);
     } else {
-      maybeReconfigure(evicted, node);
+      maybeReconfigure(evicted, run.node());
     }
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // It is asked again until it shows in the status.
-  private void maybeReconfigure(ShardReplica at, RaftNode<Long> node) {
+  private void maybeReconfigure(ShardReplica at, RaftNode<?> node) {
     Status status = node.status();
     long id = evicted.member.id();
     boolean isMember = status.membership().contains(id);
@@ -183,31 +327,12 @@ final class Shard {
     }
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // The callback reports to the checker.
-  private void propose(ShardReplica at, RaftNode<Long> node) {
-    long command = ++lastCommand;
-    byte[] bytes = ByteBuffer.allocate(Long.BYTES).putLong(command).array();
-    at.member.run(
-        () ->
-            node.propose(bytes)
-                .whenComplete(
-                    (result, failure) -> {
-                      if (at.member.isRunning()) {
-                        safety.onOutcome(command, result, failure);
-                        served.merge(at.member.id(), failure == null ? command : 0, Math::max);
-                      }
-                    }));
-  }
-
   @Override
   public String toString() {
-    StringBuilder text =
-        new StringBuilder(phase.name()).append(idlePeriods.isIdle() ? ", idle" : "");
-    for (ShardReplica replica : replicas) {
-      RaftNode<Long> node = replica.node();
-      text.append("\n  m").append(replica.member.id()).append(' ');
-      text.append(node == null ? "does not run it" : node.status());
-    }
-    return text.toString();
+    return phase
+        + (idlePeriods.isIdle() ? ", idle" : "")
+        + (history().isComplete() ? "" : ", with calls that have not ended")
+        + (haveAllServed(lastFaultAt) && !hasRecovered ? ", and its sessions do not expire" : "")
+        + ShardReplica.describe(replicas);
   }
 }

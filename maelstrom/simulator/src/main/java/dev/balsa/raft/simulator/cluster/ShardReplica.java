@@ -7,9 +7,16 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.raft.trace.TraceEvent;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -23,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ShardReplica {
+  private static final int MAX_PADDING_BYTES = 8_192;
+
   /** What is certain to be on the disk. */
   private enum Stored {
     UNKNOWN,
@@ -30,30 +39,56 @@ final class ShardReplica {
     TOMBSTONE
   }
 
+  /** One run of the replica, from a start to a stop. */
+  record Run(RaftNode<Applied<Long>> node, ShardState state, TypedClient<Long, Long> client) {}
+
   final SimulatedMember<?> member;
   private final World<?> world;
   private final long group;
   private final Members founders;
   private final ShardSafety safety;
+  private final SeededRandom chance;
+  private final boolean isDurable;
+  private final Consumer<ShardReplica> onCheckpoint;
+  private final int paddingBytes;
+  private ReplicaPromises promises;
   private Stored stored = Stored.UNKNOWN;
   private Observed directory;
   private boolean needsRepair;
+  private boolean wasReadmitted;
+  private long downUntil;
+  private int starts;
 
   // Of the member's current run.
   private int boot;
   private int pending;
   private boolean isSilent;
-  private @Nullable RaftNode<Long> node;
-  private @Nullable ShardMachine machine;
+  private @Nullable Run run;
+  private @Nullable Run stoppedRun;
+  private @Nullable DurableShardMachine database;
+
+  /** That of the snapshot which the run began with, or has installed. */
+  private long snapshotIndex;
 
   ShardReplica(
-      World<?> world, SimulatedMember<?> member, long group, Members founders, ShardSafety safety) {
+      World<?> world,
+      SimulatedMember<?> member,
+      long group,
+      Members founders,
+      ShardSafety safety,
+      boolean isDurable,
+      Consumer<ShardReplica> onCheckpoint) {
     this.world = world;
     this.member = member;
     this.directory = member.observed();
     this.group = group;
     this.founders = founders;
     this.safety = safety;
+    this.chance = world.chance().fork("shard", group).fork("replica", member.id());
+    this.isDurable = isDurable;
+    this.onCheckpoint = onCheckpoint;
+    this.paddingBytes = world.focus() == Focus.NONE ? 0 : MAX_PADDING_BYTES >> (group % 4);
+    this.promises = new ReplicaPromises(safety, member.id());
   }
 
   /** Whether the member may rightly have lost writes, or is gone: it takes no further calls. */
@@ -75,11 +110,11 @@ final class ShardReplica {
 
   /** Whether a committed configuration of feature level 1 names this directory as a voter. */
   boolean isBoundVoter() {
-    RaftNode<Long> running = node();
+    Run running = run();
     if (running == null) {
       return false;
     }
-    Status status = running.status();
+    Status status = running.node.status();
     Membership membership = status.membership();
     return membership.featureLevel() > 0
         && membership.id().index() <= status.appliedIndex()
@@ -96,9 +131,11 @@ final class ShardReplica {
     }
     if (boot != member.boot()) {
       boot = member.boot();
+      keepDown();
       pending = 0;
-      node = null;
-      machine = null;
+      run = null;
+      stoppedRun = null;
+      database = null;
       if (!member.observed().equals(directory)) {
         directory = member.observed();
         stored = Stored.UNKNOWN;
@@ -129,28 +166,99 @@ final class ShardReplica {
   }
 
   /** Null unless the group runs here and no call is pending. */
-  @Nullable RaftNode<Long> node() {
-    return isIdle() ? node : null;
+  @Nullable Run run() {
+    return isIdle() ? run : null;
+  }
+
+  /** The latest run that has stopped in this process; null if none has. */
+  @Nullable Run stoppedRun() {
+    return stoppedRun;
+  }
+
+  ReplicaPromises promises() {
+    return promises;
+  }
+
+  /** Whether it is to stay stopped or deleted for now. */
+  boolean staysDown() {
+    return world.scheduler().now() < downUntil;
+  }
+
+  void keepDown() {
+    downUntil =
+        world.scheduler().now()
+            + (chance.oneIn(3) ? 0 : chance.between(0, world.focus().maxDownNanos));
   }
 
   void onSend() {
     safety.require(!isSilent, Property.OUTCOMES, "m" + member.id() + " sends after it has stopped");
   }
 
+  /** To be run whenever the current run writes to the log or the snapshot store. */
+  Runnable writeCheck() {
+    int writer = starts;
+    return () -> {
+      if (isSilent || writer != starts) {
+        safety.require(
+            !member.isRunning(),
+            Property.DURABILITY,
+            "a stopped replica at m" + member.id() + " writes to the disk");
+      }
+    };
+  }
+
+  void onTrace(TraceEvent event) {
+    if (!member.isRunning()) {
+      return;
+    }
+    if (event instanceof TraceEvent.Started started) {
+      starts++;
+      snapshotIndex = started.snapshot().index();
+      if (needsRepair || !world.isSound(member.id())) {
+        // It may rightly have forgotten anything.
+        promises = new ReplicaPromises(safety, member.id());
+      }
+    } else if (event instanceof TraceEvent.Reset reset) {
+      snapshotIndex = reset.snapshot().index();
+    } else if (event instanceof TraceEvent.Compacted compacted && database != null) {
+      long index = compacted.snapshot().index();
+      safety.require(
+          index <= snapshotIndex || safety.lastCommandIndexUpTo(index) <= database.durableIndex(),
+          Property.DURABILITY,
+          "m" + member.id() + " compacts entries that its database has not flushed");
+    }
+    promises.onTrace(event);
+  }
+
   void start(boolean isReadmission) {
-    ShardMachine next = new ShardMachine(safety, member::isRunning);
+    ShardState state = new ShardState(safety, member::isRunning);
+    DurableShardMachine durable =
+        isDurable
+            ? new DurableShardMachine(
+                state,
+                safety,
+                member,
+                chance,
+                paddingBytes,
+                () -> world.isOpen() && world.focus() == Focus.DURABLE,
+                () -> onCheckpoint.accept(this))
+            : null;
+    StateMachine<Applied<Long>> machine =
+        durable == null ? new ShardMachine(state, paddingBytes) : durable;
     isSilent = false;
     stored = isDeleted() ? Stored.UNKNOWN : stored;
+    wasReadmitted |= isReadmission;
     call(
-        isReadmission ? "rejoin" : "start",
+        wasReadmitted ? "rejoin" : "start",
         host ->
-            isReadmission
-                ? host.rejoinAsync(group, next, founders)
-                : host.groupAsync(group, next, founders),
-        started -> {
-          node = started;
-          machine = next;
+            wasReadmitted
+                ? host.rejoinAsync(group, machine, founders)
+                : host.groupAsync(group, machine, founders),
+        node -> {
+          run = new Run(node, state, TypedClient.of(Codec.LONG, node));
+          database = durable;
           stored = Stored.LOG;
+          world.network().staleReplies().replay(group, member.id());
         });
   }
 
@@ -160,33 +268,56 @@ final class ShardReplica {
 
   void delete(boolean force) {
     stored = Stored.UNKNOWN;
+    DurableShardMachine deleted = database;
     call(
         "delete",
         host -> force ? host.forceDeleteGroup(group) : host.deleteGroup(group),
         done -> {
           onStopped();
           stored = Stored.TOMBSTONE;
+          promises.onDeleted();
+          safety.require(
+              deleted == null || !deleted.hasFiles(),
+              Property.BOUNDED_RESOURCES,
+              "m" + member.id() + " keeps the database of a deleted group");
         });
   }
 
   private void onStopped() {
-    if (machine != null) {
-      machine.onStopped();
+    if (run != null) {
+      run.state.onStopped();
+      stoppedRun = run;
+      world.network().staleReplies().replay(group, member.id());
     }
-    node = null;
+    safety.require(
+        database == null || database.isClosed(),
+        Property.BOUNDED_RESOURCES,
+        "m" + member.id() + " has stopped the group and not closed its database");
+    run = null;
+    database = null;
     isSilent = pending == 0;
   }
 
   /** Tries to create the deleted group again. */
   void requireRefusal() {
+    ShardMachine machine = new ShardMachine(new ShardState(safety, () -> false), 0);
     call(
         "recreate",
-        host ->
-            host.groupAsync(group, new ShardMachine(safety, () -> false), founders)
-                .handle((started, failure) -> failure),
+        host -> host.groupAsync(group, machine, founders).handle((started, failure) -> failure),
         failure ->
             safety.require(
                 failure != null, Property.IDENTITY, "m" + member.id() + " starts a deleted group"));
+  }
+
+  /** A line for each. */
+  static String describe(List<ShardReplica> replicas) {
+    StringBuilder text = new StringBuilder();
+    for (ShardReplica replica : replicas) {
+      Run running = replica.run();
+      text.append("\n  m").append(replica.member.id()).append(' ');
+      text.append(running == null ? "does not run it" : running.node.status());
+    }
+    return text.toString();
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // The callback reports to the checker.
@@ -225,7 +356,8 @@ final class ShardReplica {
 
   private void onFailed(String what, Throwable failure) {
     if (member.host().find(group).isEmpty()) {
-      node = null;
+      run = null;
+      database = null;
     }
     // A removed replica learns that it is a member again if an old addition commits late.
     boolean isExpected =

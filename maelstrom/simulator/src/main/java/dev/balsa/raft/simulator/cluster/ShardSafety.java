@@ -5,17 +5,17 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The safety properties of one group that is created and deleted at run time. They hold across
@@ -25,14 +25,17 @@ import org.jspecify.annotations.Nullable;
 final class ShardSafety {
   private record Ballot(MemberId voter, long term) {}
 
+  private record Execution(long command, long count, long digest) {}
+
   private final Verdict verdict;
   private final long group;
   private final Map<Long, Long> leaders = new LinkedHashMap<>();
   private final Map<Ballot, Long> votes = new LinkedHashMap<>();
-  private final Map<Long, Long> commands = new LinkedHashMap<>();
-  private final Map<Long, Long> states = new LinkedHashMap<>();
+  private final TreeMap<Long, Execution> executions = new TreeMap<>();
+  private final Map<Long, Runnable> repeated = new TreeMap<>();
   private final Set<Long> applied = new TreeSet<>();
-  private final Set<Long> refused = new TreeSet<>();
+  private long lastCommand;
+  private long commitIndex;
 
   ShardSafety(Verdict verdict, long group) {
     this.verdict = verdict;
@@ -57,6 +60,8 @@ final class ShardSafety {
           agrees(leaders, now.term(), member),
           Property.ELECTION_SAFETY,
           "two leaders in term " + now.term());
+    } else if (event instanceof TraceEvent.Committed now) {
+      commitIndex = Math.max(commitIndex, now.index());
     }
   }
 
@@ -69,26 +74,58 @@ final class ShardSafety {
     }
   }
 
-  /** A replica has applied this command, and {@code state} is a digest of all up to it. */
-  void onApplied(long index, long command, long state) {
-    if (!commands.containsKey(index)) {
-      require(applied.add(command), Property.OUTCOMES, "command " + command + " is applied twice");
-      require(!refused.contains(command), Property.OUTCOMES, "a refused command is applied");
-    }
-    require(
-        agrees(commands, index, command) && agrees(states, index, state),
-        Property.STATE_MACHINE_SAFETY,
-        "replicas differ at an index");
+  /** The highest index that any replica has known to be committed. */
+  long commitIndex() {
+    return commitIndex;
   }
 
-  /** A proposal has ended; the state machine returns the command itself as its result. */
-  void onOutcome(long command, @Nullable Long result, @Nullable Throwable failure) {
-    if (failure instanceof RefusedException) {
-      refused.add(command);
-      require(!applied.contains(command), Property.OUTCOMES, "an applied command is refused");
-    } else if (failure == null) {
-      require(
-          Objects.equals(result, command), Property.OUTCOMES, "a proposal got another's result");
+  /** A new command, which may run once. */
+  long newCommand() {
+    return ++lastCommand;
+  }
+
+  /** A new command that is sent in several calls; {@code onApplied} checks each time it runs. */
+  long newCommand(Runnable onApplied) {
+    repeated.put(++lastCommand, onApplied);
+    return lastCommand;
+  }
+
+  /** A replica has applied this command as the {@code count}-th, with this digest of them all. */
+  void onApplied(long index, long command, long count, long digest) {
+    Execution now = new Execution(command, count, digest);
+    Execution first = executions.putIfAbsent(index, now);
+    if (first != null) {
+      require(first.equals(now), Property.STATE_MACHINE_SAFETY, "replicas differ at an index");
+      return;
     }
+    require(
+        count == executions.size() && index == executions.lastKey(),
+        Property.STATE_MACHINE_SAFETY,
+        "a replica runs a command that another has skipped");
+    Runnable check = repeated.get(command);
+    if (check != null) {
+      check.run();
+    } else {
+      require(applied.add(command), Property.OUTCOMES, "command " + command + " is applied twice");
+    }
+  }
+
+  /** A client was told that its command ran at this index, with this result. */
+  void requireApplied(long command, long index, long count) {
+    Execution found = executions.get(index);
+    require(
+        found != null && found.command == command && found.count == count,
+        Property.OUTCOMES,
+        "a proposal got another's result");
+  }
+
+  /** 0 if no command has run up to there. */
+  long lastCommandIndexUpTo(long index) {
+    return Objects.requireNonNullElse(executions.floorKey(index), 0L);
+  }
+
+  /** All commands, in the order in which they ran. */
+  List<Long> commands() {
+    return executions.values().stream().map(Execution::command).toList();
   }
 }

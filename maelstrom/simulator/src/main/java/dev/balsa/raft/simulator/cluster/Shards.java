@@ -12,16 +12,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Creates and deletes further groups on the members' hosts, in a quarter of the runs with mixed
- * faults. They share log, transport and workers with the main group, whose checkers must not
- * notice.
+ * Creates and deletes further groups on the members' hosts, in every run with a {@link Focus} and
+ * in a quarter of the others with mixed faults. They share log, transport and workers with the main
+ * group, whose checkers must not notice.
  */
 @NullMarked
 public final class Shards {
-  /** How many exist at a time. */
-  static final int MAX_SHARDS = 3;
 
-  private static final long LOOK_NANOS = 400_000_000;
+  private static final long HEALED_STEP_NANOS = 50_000_000;
 
   private final World<?> world;
   private final SeededRandom chance;
@@ -34,9 +32,10 @@ public final class Shards {
     this.world = world;
     this.chance = world.chance().fork("shards");
     this.isEnabled =
-        chance.oneIn(world.repairs() ? 2 : 4)
-            && !world.hasOneKindOfFault()
-            && world.wiring().equals(Wiring.STRAIGHT);
+        world.focus() != Focus.NONE
+            || (chance.oneIn(world.repairs() ? 2 : 4)
+                && !world.hasOneKindOfFault()
+                && world.wiring().equals(Wiring.STRAIGHT));
   }
 
   boolean isEnabled() {
@@ -53,18 +52,25 @@ public final class Shards {
     // More often after the healing, so that the bound on recovery is not spent on waiting.
     world
         .scheduler()
-        .after(chance.between(0, world.isOpen() ? LOOK_NANOS : LOOK_NANOS / 8), this::look);
+        .after(
+            chance.between(0, world.isOpen() ? world.focus().stepNanos : HEALED_STEP_NANOS),
+            this::look);
     long existing = shards.values().stream().filter(shard -> !shard.isGone()).count();
-    if (world.isOpen() && existing < MAX_SHARDS && chance.oneIn(8)) {
+    if (world.isOpen()
+        && existing < world.focus().maxShards()
+        && chance.oneIn(world.focus() == Focus.NONE ? 8 : 2)) {
       create();
     }
-    shards.values().forEach(shard -> shard.advance(world.isOpen()));
+    shards.values().forEach(shard -> shard.advance());
   }
 
   private void create() {
     List<SimulatedMember<?>> hosts = new ArrayList<>(world.survivors());
     hosts.removeIf(host -> !world.isSound(host.id()));
-    int size = chance.oneIn(4) && !world.repairs() ? (int) chance.between(1, 2) : 3;
+    int size =
+        chance.oneIn(world.focus() == Focus.NONE ? 4 : 12) && !world.repairs()
+            ? (int) chance.between(1, 2)
+            : 3;
     while (hosts.size() > size) {
       hosts.remove(chance.below(hosts.size()));
     }
@@ -80,7 +86,28 @@ public final class Shards {
   }
 
   TraceSink trace(long group, long member) {
-    return event -> shard(group).safety.onTrace(member, event);
+    Shard shard = shard(group);
+    ShardReplica replica = shard.replicaAt(member);
+    return event -> shard.onTrace(replica, event);
+  }
+
+  Runnable writeCheck(long group, long member) {
+    return shard(group).replicaAt(member).writeCheck();
+  }
+
+  /** Checks the history of every shard that has existed. */
+  public void checkHistories() {
+    shards.values().forEach(shard -> shard.history().check());
+  }
+
+  /** How many writes have succeeded in all shards. */
+  public long writes() {
+    return shards.values().stream().mapToLong(shard -> shard.history().writes()).sum();
+  }
+
+  /** How many reads have succeeded in all shards. */
+  public long reads() {
+    return shards.values().stream().mapToLong(shard -> shard.history().reads()).sum();
   }
 
   void onSend(long group, Message message) {

@@ -169,7 +169,12 @@ public final class SimulatedMember<R>
 
   @Override
   public int otherGroups() {
-    return world.shards().isEnabled() ? Shards.MAX_SHARDS : 0;
+    return world.shards().isEnabled() ? world.focus().maxShards() : 0;
+  }
+
+  @Override
+  public Runnable writeCheck(long group) {
+    return group == Observed.GROUP ? () -> {} : world.shards().writeCheck(group, id);
   }
 
   public boolean isLeader() {

@@ -46,6 +46,7 @@ public final class World<R> {
       boolean mustRecover,
       boolean repair,
       boolean withoutPreVote,
+      Focus focus,
       Wiring wiring) {}
 
   /** The pace at which operations are to succeed: a run of a minute has enough, and few more. */
@@ -114,7 +115,7 @@ public final class World<R> {
     }
     this.leadership = new LeadershipSettings(chance, hasOneKindOfFault);
     this.bootstrap = leadership.withPriorities(Members.of(addresses));
-    this.options = Settings.draw(chance, setup.repair, setup.withoutPreVote);
+    this.options = Settings.draw(chance, setup.repair, setup.withoutPreVote, setup.focus);
     this.checkers = new Checkers(options);
     this.machines =
         new Machines<>(setup.machines, conversation, setup.digestEvery, checkers, scheduler, trace);
@@ -273,6 +274,10 @@ public final class World<R> {
   /** Whether the members run with repair on. */
   public boolean repairs() {
     return setup.repair;
+  }
+
+  public Focus focus() {
+    return setup.focus;
   }
 
   /** Whether no member ever runs with pre-vote. */

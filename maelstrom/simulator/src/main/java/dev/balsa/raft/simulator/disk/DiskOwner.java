@@ -18,6 +18,9 @@ public interface DiskOwner {
   /** How many groups it may run beside the main one; each can have a snapshot file open. */
   int otherGroups();
 
+  /** To be run at each write on behalf of this group's current run: it must not have stopped. */
+  Runnable writeCheck(long group);
+
   /** The power has failed in the midst of something: from here on nothing that it does counts. */
   void onPowerFailed();
 

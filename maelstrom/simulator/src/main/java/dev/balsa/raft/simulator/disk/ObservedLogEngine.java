@@ -203,6 +203,8 @@ public final class ObservedLogEngine implements LogEngine {
       if (write.group() == Observed.GROUP) {
         checker.onWrite(member, write.persist());
         member.onWriting(write.persist());
+      } else {
+        disk.writeCheck(write.group()).run();
       }
     }
   }
@@ -289,7 +291,7 @@ public final class ObservedLogEngine implements LogEngine {
 
   @Override
   public SnapshotStore snapshots() {
-    return new ObservedSnapshotStore(delegate.snapshots(), member, checker);
+    return new ObservedSnapshotStore(delegate.snapshots(), member, checker, disk);
   }
 
   @Override

@@ -8,18 +8,23 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 
-/** A snapshot store that tells the checkers before it removes anything. */
-record ObservedSnapshotStore(SnapshotStore delegate, Observed member, Checker checker)
+/** A snapshot store that tells the checkers before it writes or removes anything. */
+record ObservedSnapshotStore(
+    SnapshotStore delegate, Observed member, Checker checker, SimulatedDisk disk)
     implements SnapshotStore {
   @Override
   public Sink create(long group, SnapshotMetadata snapshot) throws IOException {
-    return delegate.create(group, snapshot);
+    Runnable check = disk.writeCheck(group);
+    check.run();
+    return new CheckedSink(delegate.create(group, snapshot), check);
   }
 
   @Override
   public Sink receive(long group, SnapshotMetadata snapshot, long size, long digest)
       throws IOException {
-    return delegate.receive(group, snapshot, size, digest);
+    Runnable check = disk.writeCheck(group);
+    check.run();
+    return new CheckedSink(delegate.receive(group, snapshot, size, digest), check);
   }
 
   @Override
@@ -32,11 +37,13 @@ record ObservedSnapshotStore(SnapshotStore delegate, Observed member, Checker ch
     if (group == Observed.GROUP) {
       checker.onRemovingSnapshots(member, id);
     }
+    disk.writeCheck(group).run();
     delegate.retainFrom(group, id);
   }
 
   @Override
   public void removeAbove(long group, long index) throws IOException {
+    disk.writeCheck(group).run();
     delegate.removeAbove(group, index);
   }
 
@@ -48,5 +55,49 @@ record ObservedSnapshotStore(SnapshotStore delegate, Observed member, Checker ch
   @Override
   public boolean setAside(long group, EntryId id) throws IOException {
     return delegate.setAside(group, id);
+  }
+
+  private static final class CheckedSink extends Sink {
+    private final Sink sink;
+    private final Runnable check;
+
+    CheckedSink(Sink sink, Runnable check) {
+      this.sink = sink;
+      this.check = check;
+    }
+
+    @Override
+    public long position() {
+      return sink.position();
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      check.run();
+      sink.write(value);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      check.run();
+      sink.write(bytes, offset, length);
+    }
+
+    @Override
+    public void flush() throws IOException {
+      sink.flush();
+    }
+
+    @Override
+    public void commit() throws IOException {
+      check.run();
+      sink.commit();
+    }
+
+    @Override
+    public void close() throws IOException {
+      check.run();
+      sink.close();
+    }
   }
 }

@@ -245,6 +245,10 @@ public final class SimulatedDisk {
         .onOpenFiles(owner.observed(), files.openFiles() + 1 - sent, this::segments);
   }
 
+  Runnable writeCheck(long group) {
+    return owner.writeCheck(group);
+  }
+
   /** Whether a snapshot file of this group is here, finished or not. */
   public boolean hasSnapshotsOf(long group) {
     String prefix = HexFormat.of().toHexDigits(group) + "-";

@@ -88,6 +88,18 @@ public final class NetworkFaults {
     return () -> world.network().staleReplies().set(false);
   }
 
+  /** Forwarded requests, their replies and offers to sleep arrive up to seconds late. */
+  public static Runnable lateRequests(World<?> world, SeededRandom chance) {
+    world.network().staleReplies().holdBack(true);
+    return () -> world.network().staleReplies().holdBack(false);
+  }
+
+  /** Snapshots take long enough for stops and elections to fall into their transfer. */
+  public static Runnable slowSnapshots(World<?> world, SeededRandom chance) {
+    world.network().slowTransfers(true);
+    return () -> world.network().slowTransfers(false);
+  }
+
   /** A connection ends: what is on its way is lost, and whoever sends has to connect anew. */
   public static Runnable connectionReset(World<?> world, SeededRandom chance) {
     SimulatedMember<?> one = world.anyMember(chance);

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Client;
+import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
@@ -36,6 +37,9 @@ public final class Ending<R> {
   private static final int REPAIR_LOOKS = 60;
 
   private static final long REPAIR_LOOK_NANOS = 1_000_000_000;
+
+  /** For the last retries of session clients, and a few tests of expiry. */
+  private static final long SESSION_TEST_NANOS = 50_000_000_000L;
 
   private static final long RETRY_NANOS = 20_000_000;
   private static final long STEP_NANOS = Settings.TICK_NANOS;
@@ -75,6 +79,7 @@ public final class Ending<R> {
       return;
     }
     compareDisks();
+    world.shards().checkHistories();
     world.checkers().operations().checkAgainst(world.checkers().machines().commands().values());
   }
 
@@ -133,7 +138,10 @@ public final class Ending<R> {
       return false;
     }
     // A readmission takes an election and two changes of membership, one after the other.
-    if (!await(3 * LIVENESS_TIMEOUTS * electionTimeoutNanos, world.shards()::haveRecovered)) {
+    long sessionNanos = world.focus() == Focus.SESSIONS ? SESSION_TEST_NANOS : 0;
+    if (!await(
+        3 * LIVENESS_TIMEOUTS * electionTimeoutNanos + sessionNanos,
+        world.shards()::haveRecovered)) {
       fail(
           Property.LIVENESS,
           "a group neither serves nor is deleted." + world.shards().describeStuck());

@@ -149,6 +149,8 @@ public enum FaultKind {
   CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
   FULL_MAJORITY(soon(), halfMinute(), (world, chance) -> new FullMajority(world, chance).begin()),
   STALE_REPLIES(soon(), minutes(), NetworkFaults::staleReplies),
+  LATE_REQUESTS(soon(), seconds(), NetworkFaults::lateRequests),
+  SLOW_SNAPSHOTS(soon(), minutes(), NetworkFaults::slowSnapshots),
 
   // For members with repair on.
   CORRUPT_ENTRY(often(), moment(), RepairFaults::corruptEntry),

@@ -140,12 +140,16 @@ public final class SimulatedNetwork {
     /** How many connections over it have ended otherwise than with a process. */
     private int resets;
 
+    /** How often it was cut or mended. */
+    private int changes;
+
     private boolean flaps;
     private long lastArrival;
   }
 
   private static final long MAX_STRAY_NANOS = 30_000_000_000L;
   private static final long MAX_REPLAY_NANOS = 1_000_000_000L;
+  private static final long MAX_PIECE_NANOS = 40_000_000;
   private static final int HISTORY = 1_250;
 
   /**
@@ -176,6 +180,8 @@ public final class SimulatedNetwork {
 
   /** Called for each piece of a snapshot that is corrupted; null while none are. */
   private Runnable onCorruptTransfer;
+
+  private boolean hasSlowTransfers;
 
   public SimulatedNetwork(Scheduler scheduler, SeededRandom chance, Trace trace) {
     this.scheduler = scheduler;
@@ -211,6 +217,11 @@ public final class SimulatedNetwork {
     release();
   }
 
+  /** Whether frames arrive soon, once and in order, unless their wire is cut. */
+  public boolean isHealthy() {
+    return conditions.equals(Conditions.HEALTHY) && !staleReplies.holdsBack();
+  }
+
   public Conditions conditions() {
     return conditions;
   }
@@ -222,11 +233,13 @@ public final class SimulatedNetwork {
   /** Cuts the way from one member to another; the way back is another. */
   public void cut(long from, long to) {
     wire(from, to).cuts++;
+    wire(from, to).changes++;
   }
 
   /** Takes back one cut. */
   public void mend(long from, long to) {
     wire(from, to).cuts--;
+    wire(from, to).changes++;
   }
 
   /** Ends the connections between these two: what is on its way is lost. */
@@ -267,8 +280,13 @@ public final class SimulatedNetwork {
   }
 
   /** Whether frames get through both ways. */
-  boolean isConnected(long one, long other) {
+  public boolean isConnected(long one, long other) {
     return wire(one, other).cuts == 0 && wire(other, one).cuts == 0;
+  }
+
+  /** Changes whenever the way from one member to another is cut, mended or reset. */
+  public long linkState(long from, long to) {
+    return (long) wire(from, to).changes + wire(from, to).resets;
   }
 
   /** Tells one connection between these two from an earlier one; 0 while the other is down. */
@@ -285,6 +303,16 @@ public final class SimulatedNetwork {
   /** How long something takes on its way now. */
   long drawDelay() {
     return chance.between(conditions.minDelayNanos, conditions.maxDelayNanos);
+  }
+
+  /** From now on pieces of snapshots take long, or no more. */
+  public void slowTransfers(boolean slow) {
+    hasSlowTransfers = slow;
+  }
+
+  /** How long the next step of a snapshot's transfer takes. */
+  long drawTransferDelay() {
+    return drawDelay() + (hasSlowTransfers ? chance.between(0, MAX_PIECE_NANOS) : 0);
   }
 
   /** Whether the connection breaks over which a piece of a snapshot is to arrive now. */
@@ -310,7 +338,12 @@ public final class SimulatedNetwork {
 
   /** The frame arrives ahead of any reply to what is sent now. */
   void deliverSoon(Frame frame) {
-    scheduler.after(conditions.minDelayNanos, () -> deliver(frame));
+    deliverAfter(conditions.minDelayNanos, frame);
+  }
+
+  /** The frame arrives then, whatever has become of its connection. */
+  void deliverAfter(long delayNanos, Frame frame) {
+    scheduler.after(delayNanos, () -> deliver(frame));
   }
 
   /** Puts a frame on the wire. */

@@ -148,7 +148,9 @@ public final class SimulatedTransport implements Transport {
     }
     Frame frame = frame(group, message, to, peer);
     world.trace().note("send", id(), frame.digest(), message);
-    world.network().send(frame);
+    if (!world.network().staleReplies().maybeHoldBack(message, frame)) {
+      world.network().send(frame);
+    }
     world.network().staleReplies().onSend(group, message, frame);
   }
 

@@ -38,7 +38,7 @@ final class SnapshotTransfer {
   }
 
   void begin() {
-    local.later(world.network().drawDelay() * 2, () -> step(this::open));
+    local.later(world.network().drawTransferDelay() * 2, () -> step(this::open));
   }
 
   private interface Step {
@@ -84,7 +84,7 @@ final class SnapshotTransfer {
   }
 
   private void next() {
-    local.later(world.network().drawDelay(), () -> step(this::copy));
+    local.later(world.network().drawTransferDelay(), () -> step(this::copy));
   }
 
   private void copy() throws IOException {

@@ -42,7 +42,7 @@ public final class MemberMachine<R> {
   public ObservedStateMachine<R> create() {
     StateMachine<R> machine = shared.create();
     if (machine instanceof DurableStateMachine<R> durable) {
-      directory = shared.directory().resolve("member-" + owner.observed().id());
+      useDirectory();
       current = new ObservedDurableMachine<>(durable, this);
     } else {
       current = new ObservedStateMachine<>(machine, this);
@@ -50,7 +50,12 @@ public final class MemberMachine<R> {
     return current;
   }
 
-  /** The host's machine directory; null for a state machine in memory. */
+  /** Gives the host a machine directory, also if this state machine is in memory. */
+  public void useDirectory() {
+    directory = shared.directory().resolve("member-" + owner.observed().id());
+  }
+
+  /** The host's machine directory; null if it needs none. */
   public @Nullable Path directory() {
     return directory;
   }

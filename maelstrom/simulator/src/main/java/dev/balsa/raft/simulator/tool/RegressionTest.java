@@ -29,13 +29,15 @@ record RegressionTest(
   static Faults like(Faults settings, Faults schedule) {
     Faults faults = settings.mustRecover() ? schedule : schedule.beyondRecovery();
     faults = settings.hasRepair() ? faults.withRepair() : faults;
+    faults = faults.focusedOn(settings.focus());
     return settings.isWithoutPreVote() ? faults.withoutPreVote() : faults;
   }
 
   private String calls() {
     return (settings.mustRecover() ? "" : ".beyondRecovery()")
         + (settings.hasRepair() ? ".withRepair()" : "")
-        + (settings.isWithoutPreVote() ? ".withoutPreVote()" : "");
+        + (settings.isWithoutPreVote() ? ".withoutPreVote()" : "")
+        + (settings.focus().isEmpty() ? "" : ".focusedOn(\"" + settings.focus() + "\")");
   }
 
   /** A test with these faults. */

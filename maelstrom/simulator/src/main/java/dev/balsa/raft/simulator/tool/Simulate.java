@@ -261,7 +261,13 @@ public final class Simulate implements Callable<Integer> {
     return duration == null ? profile.duration() : Duration.ofSeconds(duration);
   }
 
-  private static BuiltIn builtIn(Profile profile, long seed) {
+  static BuiltIn builtIn(Profile profile, long seed) {
+    if (profile.faults().focus().equals("durable")) {
+      return BuiltIn.DURABLE;
+    }
+    if (profile.faults().focus().equals("sessions")) {
+      return seed % 2 == 0 ? BuiltIn.SESSIONS : BuiltIn.DURABLE;
+    }
     return profile.name().startsWith("swarm") || profile.faults().hasRepair()
         ? BuiltIn.inSwarm(seed)
         : BuiltIn.PLAIN;

@@ -35,6 +35,15 @@ final class Finds {
     return lines.subList(first, end(lines, first)).stream().map(Find::parse).toList();
   }
 
+  /** Whether the page lists this change as one that the simulator does not find. */
+  static boolean isListedAsMissed(Path page, PlantedChange change) throws IOException {
+    return Files.readAllLines(page).stream()
+        .anyMatch(
+            line ->
+                line.startsWith(OTHERS)
+                    && line.contains(" " + change.id() + " (" + change.story() + ")"));
+  }
+
   private static int firstRow(List<String> lines) {
     for (int i = 0; i < lines.size(); i++) {
       if (lines.get(i).startsWith(HEAD)) {

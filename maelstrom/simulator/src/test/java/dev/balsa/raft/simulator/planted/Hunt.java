@@ -49,6 +49,20 @@ final class Hunt {
           "joint",
           "churn-without-pre-vote");
 
+  /** The same for the areas that have a focused profile, which gets all the time. */
+  private static final Map<String, String> FOCUSED =
+      Map.of(
+          "session",
+          "sessions",
+          "durable",
+          "durable",
+          "sleep",
+          "sleep",
+          "fence",
+          "group-churn",
+          "restart",
+          "group-churn");
+
   private final PlantedChange change;
   private final Path directory;
 
@@ -67,14 +81,16 @@ final class Hunt {
     if (!PlantedRun.compile(change, directory)) {
       throw new IllegalStateException(change + ": does not compile");
     }
+    String area = change.id().split("-", 2)[0];
+    if (FOCUSED.containsKey(area)) {
+      return run(FOCUSED.get(area), SEEDS, cpuAtMost);
+    }
     Find inStories = run("all", Profile.all().size(), cpuAtMost);
     Duration left = cpuAtMost.minusSeconds(inStories.cpuSeconds());
     if (inStories.isCaught() || left.compareTo(Duration.ZERO) <= 0) {
       return inStories;
     }
-    return run(
-            PROFILES.getOrDefault(change.id().split("-", 2)[0], Profile.SWARM.name()), SEEDS, left)
-        .after(inStories);
+    return run(PROFILES.getOrDefault(area, Profile.SWARM.name()), SEEDS, left).after(inStories);
   }
 
   private Find run(String profile, long seeds, Duration cpuAtMost)
@@ -100,15 +116,17 @@ final class Hunt {
   private List<String> command(String profile, long seeds) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        // A turn for each profile is over before the better compiler would pay.
-        "-XX:TieredStopAtLevel=" + (seeds < SEEDS ? 1 : 4),
+        // A turn for each profile, or a focused search, is over before the better compiler would
+        // pay.
+        "-XX:TieredStopAtLevel=" + (seeds < SEEDS || FOCUSED.containsValue(profile) ? 1 : 4),
         "@" + ScenarioTags.root().resolve("maelstrom/simulator/jvm.options"),
         "-cp",
         directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path"),
         "dev.balsa.raft.simulator.tool.Simulate",
         "--profile=" + profile,
         // The few stories that last longer would use up the time of all others.
-        "--duration=60",
+        "--duration="
+            + (FOCUSED.containsValue(profile) ? Profile.named(profile).duration().toSeconds() : 60),
         "--first-seed=" + FIRST_SEED,
         "--seeds=" + seeds);
   }

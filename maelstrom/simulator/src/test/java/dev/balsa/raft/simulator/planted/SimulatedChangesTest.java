@@ -59,10 +59,29 @@ class SimulatedChangesTest {
       Files.deleteIfExists(file);
     }
     Finds finds = new Finds(file);
-    return CHANGES.stream()
-        .filter(change -> wanted.equals("all") || List.of(wanted.split(",")).contains(change.id()))
+    return select(wanted).stream()
         .filter(change -> !isDone(finds.of(change), cpuAtMost))
         .map(change -> dynamicTest(change.toString(), () -> hunt(change, cpuAtMost, finds)));
+  }
+
+  private static List<PlantedChange> select(String wanted) throws IOException {
+    List<PlantedChange> selected = new ArrayList<>();
+    for (PlantedChange change : CHANGES) {
+      if (wanted.equals("all")
+          || (wanted.equals("findable") && !Finds.isListedAsMissed(PAGE, change))
+          || List.of(wanted.split(",")).contains(change.id())) {
+        selected.add(change);
+      }
+    }
+    return selected;
+  }
+
+  @Test
+  void theExtendedRunLeavesOutOnlyWhatThePageListsAsNotFound() throws IOException {
+    assertThat(select("findable"))
+        .extracting(PlantedChange::id)
+        .contains("R-01", "sleep-01")
+        .doesNotContain("R-06");
   }
 
   private static boolean isDone(Optional<Find> known, Duration cpuAtMost) {

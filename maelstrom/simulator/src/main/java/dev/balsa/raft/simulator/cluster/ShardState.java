@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.cluster;
+
+import dev.balsa.raft.simulator.check.Property;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The state of one run of a shard's replica: a count and a digest of all commands, each of which is
+ * a unique number. A command's result is the count, and so its place in the history.
+ */
+@NullMarked
+final class ShardState {
+  private final ShardSafety safety;
+  private final BooleanSupplier isAlive;
+  private long count;
+  private long digest;
+  private boolean isStopped;
+
+  /** What is applied once {@code isAlive} is false, during a crash, is not checked. */
+  ShardState(ShardSafety safety, BooleanSupplier isAlive) {
+    this.safety = safety;
+    this.isAlive = isAlive;
+  }
+
+  /** The host has reported that it no longer uses this state. */
+  void onStopped() {
+    isStopped = true;
+  }
+
+  void requireRunning() {
+    safety.require(
+        !isStopped, Property.OUTCOMES, "a state machine is used after its group stopped");
+  }
+
+  long count() {
+    requireRunning();
+    return count;
+  }
+
+  long apply(long command, long index) {
+    requireRunning();
+    count++;
+    digest = 31 * digest + command;
+    if (isAlive.getAsBoolean()) {
+      safety.onApplied(index, command, count, digest);
+    }
+    return count;
+  }
+
+  void writeTo(DataOutputStream out) throws IOException {
+    requireRunning();
+    out.writeLong(count);
+    out.writeLong(digest);
+  }
+
+  void readFrom(DataInputStream in) throws IOException {
+    requireRunning();
+    count = in.readLong();
+    digest = in.readLong();
+  }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Each focused profile passes, and brings about the situations that it exists for. */
+@Tag("slow")
+class FocusedProfilesTest {
+  private static final int SEEDS = 3;
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+      sessions    | with key .*duplicate;in session .*duplicate;in session .*RejectedException;close session;after its expiry
+      durable     | crash in;install;fetched .*group=[2-9];stop ended;delete ended
+      group-churn | rejoin ended;delete ended;the group has stopped;group [2-9]: read \\D*\\d;stopped node
+      sleep       | Sleep.*ACCEPT;Sleep.*WAKE;revoked=.\\d;rejoin ended
+      """)
+  void passesAndReachesItsSituations(String name, String situations) {
+    Profile profile = Profile.named(name);
+    List<Pattern> missing =
+        new ArrayList<>(Stream.of(situations.split(";")).map(Pattern::compile).toList());
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      Simulation<?> simulation =
+          Simulate.builtIn(profile, seed)
+              .simulation()
+              .faults(profile.faults())
+              .duration(profile.duration());
+      if (!missing.isEmpty()) {
+        simulation.trace(line -> missing.removeIf(situation -> situation.matcher(line).find()));
+      }
+      SeedResult result = simulation.run(seed);
+      assertThat(result.violation()).as("seed %d", seed).isNull();
+      assertThat(result.isVacuous()).as("seed %d is vacuous", seed).isFalse();
+    }
+    assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void aMinimizedScheduleKeepsItsFocus() {
+    Faults sleep = Profile.named("sleep").faults();
+    assertThat(RegressionTest.like(sleep, Faults.exactly()).focus()).isEqualTo("sleep");
+    assertThat(
+            new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, sleep, "Liveness")
+                .source(List.of()))
+        .contains(".focusedOn(\"sleep\");");
+  }
+
+  @Test
+  void anUnknownFocusIsRejectedWithTheValidNames() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Faults.none().focusedOn("nap"))
+        .withMessageContainingAll("nap", "sessions", "durable", "group-churn", "sleep");
+  }
+}
