@@ -6,8 +6,8 @@ package dev.balsa.raft.message;
  *
  * @param route sender and receiver
  * @param term the leader's term
- * @param isPinned whether the receiver's host is to leave the new leadership out of balancing for a
- *     while. The core neither sets nor reads it
+ * @param isPinned whether the receiver's host is to leave the new leadership in place for a while.
+ *     The core neither sets nor reads it
  */
 public record TimeoutNow(Route route, long term, boolean isPinned) implements Message {
   /** A request that is not pinned. */

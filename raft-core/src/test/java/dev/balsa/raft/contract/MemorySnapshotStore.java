@@ -31,6 +31,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
   private final Map<Long, Receiving> unfinished = new TreeMap<>();
   private final List<Reading> readers = new ArrayList<>();
   private IOException failure;
+  private IOException openFailure;
   private final Set<Key> corrupt = new TreeSet<>();
   private int setAside;
 
@@ -40,6 +41,10 @@ public final class MemorySnapshotStore implements SnapshotStore {
    */
   public synchronized void failCommits(IOException cause) {
     failure = cause;
+  }
+
+  public synchronized void failOpens(IOException cause) {
+    openFailure = cause;
   }
 
   /** Makes the finished snapshots unreadable; they still open. */
@@ -82,7 +87,10 @@ public final class MemorySnapshotStore implements SnapshotStore {
   }
 
   @Override
-  public synchronized Source open(long group, EntryId id) {
+  public synchronized Source open(long group, EntryId id) throws IOException {
+    if (openFailure != null) {
+      throw openFailure;
+    }
     Finished found = finished.get(new Key(group, id));
     if (found == null) {
       return null;

@@ -222,13 +222,35 @@ class LeaderBalanceTest {
     assertThat(counts()).containsExactly(10, 10, 10);
   }
 
-  @Test
-  void aDrainedHostGetsNoOtherGroupsInTheirPlace() {
-    start(3, 30, true);
-    led(cluster.member(1)).forEach(node -> node.transferLeadership(2 + node.group() % 2));
-    cluster.settle();
+  @ParameterizedTest
+  @CsvSource({"30, 1", "31, 1", "31, 2", "31, 3", "32, 1", "32, 2", "32, 3"})
+  void aDrainedHostGetsNoOtherGroupsInTheirPlace(int groups, long drained) {
+    start(3, groups, true);
+    cluster.tick(100);
+    List<RaftNode<Integer>> led = led(cluster.member(drained));
+    for (int i = 0; i < led.size(); i++) {
+      led.get(i).transferLeadership(1 + (drained + i % 2) % 3);
+    }
+    cluster.tick(200);
+    assertThat(led(cluster.member(drained))).isEmpty();
     assertStable();
-    assertThat(counts()).containsExactly(0, 15, 15);
+  }
+
+  @Test
+  void aPriorityWaitsForAnExplicitTransferUnlessItIsSetLater() {
+    start(3, 1, false);
+    change(group -> MembershipChange.none().setPriority(1, 1));
+    cluster.tick(50);
+    moveAllTo(2);
+    cluster.tick(PIN_TICKS - 1);
+    assertThat(counts()).containsExactly(0, 1, 0);
+    cluster.tick(50);
+    assertThat(counts()).containsExactly(1, 0, 0);
+    moveAllTo(2);
+    cluster.tick(1);
+    change(group -> MembershipChange.none().setPriority(3, 2));
+    cluster.tick(50);
+    assertThat(counts()).containsExactly(0, 0, 1);
   }
 
   @Test

@@ -155,7 +155,7 @@ class SnapshotStoryTest {
    */
   @Test
   void aFetchThatFailsIsTriedAgainMoreAndMoreSeldom() throws Exception {
-    TestMember lagging = memberWhoseLeaderHasLostItsSnapshot();
+    TestMember lagging = memberWhoseFetchesFail();
     List<Integer> pauses = new ArrayList<>();
     long attempts = 0;
     int last = 0;
@@ -170,8 +170,7 @@ class SnapshotStoryTest {
       attempts = now;
     }
     assertThat(pauses.subList(1, 9)).containsExactly(1, 2, 4, 8, 10, 10, 10, 10);
-    // A newer one can be had.
-    cluster.leader().held.clear();
+    lagging.disk.snapshots().failCommits(null);
     propose(15);
     cluster.tickUntil(() -> lagging.machine().commands().size() == 45);
   }
@@ -179,10 +178,11 @@ class SnapshotStoryTest {
   /** What one leader could not give, the next one is asked for at once. */
   @Test
   void anotherLeadersSnapshotIsFetchedWithoutAPause() throws Exception {
-    TestMember lagging = memberWhoseLeaderHasLostItsSnapshot();
+    TestMember lagging = memberWhoseFetchesFail();
     TestMember old = cluster.leader();
     cluster.tickUntil(() -> lagging.host.metrics().snapshotFetches.value() == 6);
     TestMember next = cluster.other(old, lagging);
+    lagging.disk.snapshots().failCommits(null);
     old.node().transferLeadership(next.id);
     cluster.settle();
     assertThat(lagging.machine().commands()).hasSize(30);
@@ -205,14 +205,12 @@ class SnapshotStoryTest {
   }
 
   /** A follower that lacks all, of a leader that offers a snapshot and cannot open it. */
-  private TestMember memberWhoseLeaderHasLostItsSnapshot() throws IOException {
+  private TestMember memberWhoseFetchesFail() throws IOException {
     TestMember lagging = cluster.follower();
     crashAndBeMissed(lagging);
     propose(30);
-    loseSnapshots(cluster.leader());
-    // Otherwise it would take a new one at once.
-    cluster.leader().held.add("snapshot");
     cluster.start(lagging.id);
+    lagging.disk.snapshots().failCommits(new IOException("no space"));
     return lagging;
   }
 

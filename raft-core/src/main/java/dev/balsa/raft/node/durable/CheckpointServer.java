@@ -4,13 +4,12 @@ package dev.balsa.raft.node.durable;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
@@ -37,14 +36,6 @@ import org.slf4j.LoggerFactory;
 public final class CheckpointServer implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
-  /** After how many failed attempts a leader leaves a follower's snapshot to another member. */
-  public static final int MAX_FAILURES = 3;
-
-  /**
-   * After how many election timeouts a checkpoint counts as stuck; doubles, for one that is slow.
-   */
-  private static final int FIRST_PATIENCE = 600;
-
   /** How many checkpoints may exist at a time; further peers wait. */
   private static final int MAX_CHECKPOINTS = 3;
 
@@ -61,19 +52,11 @@ public final class CheckpointServer implements GroupPart {
   private final GroupHandle group;
   private final GroupCore core;
   private final DurableMachine machine;
+  private final SnapshotSupply supply;
   private long checkAt = Long.MAX_VALUE;
 
   /** How often the state has been replaced. */
   private long restores;
-
-  /** How many checkpoints in a row could not be made. */
-  private int failures;
-
-  /** Failed, stuck or unreadable checkpoints since this member became leader or served the last. */
-  private int setbacks;
-
-  private long stuckAt = NEVER;
-  private long patienceTicks;
 
   /** Of the last checkpoint's files. */
   private volatile Map<CheckpointHasher.Stamp, String> hashes = Map.of();
@@ -86,12 +69,16 @@ public final class CheckpointServer implements GroupPart {
   private @Nullable Exception failure;
 
   public CheckpointServer(
-      HostContext context, GroupHandle group, GroupCore core, DurableMachine machine) {
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      DurableMachine machine,
+      SnapshotSupply supply) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.machine = machine;
-    this.patienceTicks = (long) FIRST_PATIENCE * context.options.electionTicks();
+    this.supply = supply;
   }
 
   /** See {@code Transport.Listener.openCheckpoint}. For any thread; does not block. */
@@ -99,7 +86,9 @@ public final class CheckpointServer implements GroupPart {
     if (discardIf(ServedCheckpoint::isBroken)) {
       group.post(
           () ->
-              onFailure(new IOException("a file of the checkpoint has changed or cannot be read")));
+              supply.onFailure(
+                  new IOException(
+                      "a file of the checkpoint has changed, is corrupt or cannot be read")));
     }
     if (end != 0) {
       ServedCheckpoint found = served.get(id.index());
@@ -126,8 +115,7 @@ public final class CheckpointServer implements GroupPart {
     if (served.size() >= MAX_CHECKPOINTS || core.status().appliedIndex() < lowestIndex) {
       isMaking = false;
     } else {
-      stuckAt = group.ticks() + patienceTicks;
-      group.touch();
+      supply.checkpoint.start();
       machine.checkpoint(new Making());
     }
   }
@@ -135,48 +123,6 @@ public final class CheckpointServer implements GroupPart {
   private synchronized void onEnded(@Nullable Exception cause) {
     isMaking = false;
     failure = cause;
-  }
-
-  private void onFailure(Exception cause) {
-    failures++;
-    setbacks++;
-    context.metrics.snapshotFailures.add(1);
-    group.touch();
-    if (Integer.bitCount(failures) == 1 && !context.state.closing) {
-      LOG.warn(
-          "member {}: group {}: cannot make a checkpoint, so a follower cannot catch up from this member; after {} failures it transfers leadership if another member can take it; failures in a row: {}",
-          MemberId.text(context.identity.member().id()),
-          group.id(),
-          MAX_FAILURES,
-          failures,
-          cause);
-    }
-  }
-
-  /** How many checkpoints in a row could not be made. */
-  public int failures() {
-    return failures;
-  }
-
-  /** Only a leader makes checkpoints, so a former leader's count ends with its next snapshot. */
-  public void clearFailures() {
-    if (core.status().role() != RoleType.LEADER) {
-      failures = 0;
-    }
-  }
-
-  /** Whether this leader has failed too often, and has no checkpoint. */
-  public boolean cannotServe() {
-    return setbacks >= MAX_FAILURES && isEmpty();
-  }
-
-  private synchronized boolean isEmpty() {
-    return served.isEmpty();
-  }
-
-  @Override
-  public void onSoftState(SoftState before, SoftState now) {
-    setbacks = 0;
   }
 
   /** One checkpoint on its way from the apply worker over the snapshot worker to the peers. */
@@ -212,8 +158,8 @@ public final class CheckpointServer implements GroupPart {
     public void onFailed(Exception cause) {
       group.post(
           () -> {
-            stuckAt = NEVER;
-            onFailure(cause);
+            supply.checkpoint.end();
+            supply.onFailure(cause);
             onEnded(cause);
           });
     }
@@ -270,8 +216,8 @@ public final class CheckpointServer implements GroupPart {
       discard(made);
     }
     onEnded(null);
-    stuckAt = NEVER;
-    failures = 0;
+    supply.checkpoint.end();
+    supply.onCheckpointMade();
     checkAt = Math.min(checkAt, group.ticks() + context.options.electionTicks());
     group.touch();
   }
@@ -305,21 +251,11 @@ public final class CheckpointServer implements GroupPart {
 
   @Override
   public long dueTick() {
-    return Math.min(checkAt, stuckAt);
+    return checkAt;
   }
 
   @Override
   public void onTick(long now) {
-    if (now >= stuckAt) {
-      stuckAt = NEVER;
-      onFailure(
-          new IOException(
-              "the checkpoint is not complete after "
-                  + context.options.tick().multipliedBy(patienceTicks).toSeconds()
-                  + " s"));
-      setbacks = MAX_FAILURES;
-      patienceTicks *= 2;
-    }
     if (now >= checkAt) {
       checkAt = discardIdle() ? now + context.options.electionTicks() : Long.MAX_VALUE;
     }
@@ -328,15 +264,14 @@ public final class CheckpointServer implements GroupPart {
   /** Returns whether any are left. */
   private synchronized boolean discardIdle() {
     boolean isAwaited = served.size() < MAX_CHECKPOINTS && core.isSnapshotNeeded();
-    boolean wasIdle =
-        discardIf(
-            checkpoint -> {
-              long hashing =
-                  checkpoint.isBeingCompared() ? checkpoint.bytes() / HASHED_BYTES_PER_TIMEOUT : 0;
-              return checkpoint.checkIdle()
-                  > hashing + (isAwaited ? AWAITED_TIMEOUTS : IDLE_TIMEOUTS);
-            });
-    setbacks = wasIdle ? 0 : setbacks;
+
+    discardIf(
+        checkpoint -> {
+          long hashing =
+              checkpoint.isBeingCompared() ? checkpoint.bytes() / HASHED_BYTES_PER_TIMEOUT : 0;
+          return checkpoint.checkIdle() > hashing + (isAwaited ? AWAITED_TIMEOUTS : IDLE_TIMEOUTS);
+        });
+
     return !served.isEmpty();
   }
 }

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ServedCheckpoint {
+  /** How often one file may be sent to its end. Peers that keep asking find its hash wrong. */
+  private static final int MAX_SENDS = 16;
+
   private final Path directory;
   private final Manifest manifest;
   private final List<CheckpointHasher.Stamp> stamps;
@@ -30,6 +34,7 @@ final class ServedCheckpoint {
   private final long digest;
   private final long[] offsets;
   private final Meters.Count bytesSent;
+  private final AtomicIntegerArray sends;
   private final AtomicInteger readers = new AtomicInteger();
   private final AtomicInteger idleChecks = new AtomicInteger();
 
@@ -52,6 +57,7 @@ final class ServedCheckpoint {
     this.digest = Manifest.digestOf(encoded);
     this.offsets = manifest.offsets();
     this.bytesSent = bytesSent;
+    this.sends = new AtomicIntegerArray(offsets.length);
   }
 
   Path directory() {
@@ -190,6 +196,9 @@ final class ServedCheckpoint {
             manifest.files().get(file).name() + " in " + directory + " has become shorter");
       }
       bytesSent.add(count);
+      if (position + count == offsets[file + 1] && sends.incrementAndGet(file) > MAX_SENDS) {
+        isBroken = true;
+      }
       return count;
     }
 

@@ -53,6 +53,9 @@ public final class LeaderBalancer {
     /** For each peer that was tried in the last round, whether any transfer could start. */
     final Map<Long, Boolean> started = new TreeMap<>();
 
+    /** For each peer, how many leaderships that are pinned here came from it. */
+    final Map<Long, Integer> pinnedFrom = new TreeMap<>();
+
     int size;
 
     Pool(IdSet candidates) {
@@ -128,6 +131,9 @@ public final class LeaderBalancer {
     }
     Pool pool = pools.computeIfAbsent(place.candidates, Pool::new);
     add(pool.counts, place.countedFor, change);
+    if (place.countedFor != place.leader) {
+      add(pool.pinnedFrom, place.countedFor, change);
+    }
     for (long peer : place.silent.toArray()) {
       add(pool.silent, peer, change);
     }
@@ -232,6 +238,11 @@ public final class LeaderBalancer {
     int moved = 0;
     for (Map.Entry<Long, Integer> move :
         BalancePlan.moves(self, counts, preference(pool)).entrySet()) {
+      if (pool.pinnedFrom.containsKey(move.getKey())) {
+        // It may have been drained, and hosts with different pins disagree on who keeps a
+        // remainder.
+        continue;
+      }
       int wanted = Math.min(move.getValue(), limit(pool, move.getKey()));
       schedule();
       Peer peer = peers.computeIfAbsent(move.getKey(), id -> new Peer());

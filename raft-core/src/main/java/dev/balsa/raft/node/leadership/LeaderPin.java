@@ -3,6 +3,7 @@ package dev.balsa.raft.node.leadership;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.TimeoutNow;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
@@ -13,9 +14,9 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Keeps the balancer from undoing a deliberate leadership transfer. The old leader marks its {@link
- * TimeoutNow}, and the new leader's balancer goes on counting the group for the old one. So it
- * neither moves this group nor moves another in its place.
+ * Keeps balancing and priorities from undoing a deliberate leadership transfer. The old leader
+ * marks its {@link TimeoutNow}, and the new leader's balancer goes on counting the group for the
+ * old one. So it neither moves this group nor moves another in its place.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
@@ -32,6 +33,7 @@ public final class LeaderPin implements GroupPart {
 
   private long formerLeader;
   private long pinnedTerm;
+  private EntryId configuration = EntryId.ZERO;
   private long endsAt = NEVER;
 
   public LeaderPin(HostContext context, GroupHandle group, GroupCore core) {
@@ -64,6 +66,7 @@ public final class LeaderPin implements GroupPart {
     if (message instanceof TimeoutNow order && order.isPinned() && order.term() >= pinnedTerm) {
       formerLeader = order.from();
       pinnedTerm = order.term() + 1;
+      configuration = core.status().membership().id();
       endsAt = group.ticks() + Math.max(1, DURATION.dividedBy(context.options.tick()));
     }
   }
@@ -71,7 +74,10 @@ public final class LeaderPin implements GroupPart {
   @Override
   public void onStatus(Status status) {
     pinsTransfer &= status.transferee() != 0;
-    if (status.hardState().term() != pinnedTerm || status.role() == RoleType.FOLLOWER) {
+    // A new configuration may set priorities, and is the later decision.
+    if (status.hardState().term() != pinnedTerm
+        || status.role() == RoleType.FOLLOWER
+        || !status.membership().id().equals(configuration)) {
       end();
     }
   }

@@ -112,6 +112,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     // Not while they are all silent: a sleeping group would be polled until one of them returns.
     isOutranked =
         status.leader() == self
+            && pin.formerLeader() == 0
             && membership.voters().contains(self)
             && !candidates.contains(self)
             && status.progress().stream().anyMatch(this::outranks);
@@ -188,11 +189,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     nextCheck = now + electionTicks / 2;
     Status status = core.status();
-    boolean isSnapshotNeeded = core.isSnapshotNeeded();
-    if (isSnapshotNeeded && cannotServeSnapshot.getAsBoolean()) {
+    if (cannotServeSnapshot.getAsBoolean()) {
       transferForSnapshot(status, now);
-    } else if (isOutranked && !(isSnapshotNeeded && pin.formerLeader() != 0)) {
-      // The member of higher priority may be the one that could not serve the snapshot.
+    } else if (isOutranked) {
       transferForPriority(status, now);
     }
   }

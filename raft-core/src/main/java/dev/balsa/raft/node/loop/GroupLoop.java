@@ -146,6 +146,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 snapshots.trimmer(),
                 install,
                 snapshots.checkpoints(),
+                snapshots.supply(),
                 snapshots,
                 sleep,
                 firstElection,
@@ -375,6 +376,12 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   @Override
   public void checkSnapshot(long index, boolean readsAll) {
     post(() -> repair.checkSnapshot(index, readsAll));
+  }
+
+  @Override
+  public void onSnapshotUnreadable(long index) {
+    post(() -> snapshots.onSendFailed(index));
+    checkSnapshot(index, true);
   }
 
   @Override

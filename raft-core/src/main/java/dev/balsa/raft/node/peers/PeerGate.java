@@ -197,7 +197,7 @@ public final class PeerGate implements Transport.Listener {
   @Override
   public SnapshotStore.Source openSnapshot(long group, EntryId snapshot) throws IOException {
     PeerGroup at = groups.find(group);
-    Runnable onFault = at == null ? () -> {} : () -> at.checkSnapshot(snapshot.index(), true);
+    Runnable onFault = at == null ? () -> {} : () -> at.onSnapshotUnreadable(snapshot.index());
     return Marker.requireState(
         group, WatchedSnapshot.open(context.storage.snapshots(), group, snapshot, onFault));
   }

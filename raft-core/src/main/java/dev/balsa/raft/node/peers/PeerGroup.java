@@ -41,6 +41,11 @@ public interface PeerGroup extends GroupHandle {
    */
   default void checkSnapshot(long index, boolean readsAll) {}
 
+  /** The snapshot at this index could not be read for a peer. */
+  default void onSnapshotUnreadable(long index) {
+    checkSnapshot(index, true);
+  }
+
   /** Has the group look for entries that the log engine has marked as corrupt. */
   default void checkEntries() {}
 

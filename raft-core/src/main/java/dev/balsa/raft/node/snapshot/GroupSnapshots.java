@@ -11,6 +11,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Flusher;
@@ -24,6 +25,8 @@ import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.node.storage.LogWorker;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -53,6 +56,10 @@ public final class GroupSnapshots implements GroupPart {
   private final SnapshotSchedule schedule;
   private final LogBudget budget;
   private final LogTrimmer trimmer;
+  private final SnapshotSupply supply;
+
+  /** Taken, and not yet reported to the listener; oldest first. */
+  private final ArrayDeque<SnapshotMetadata> taken = new ArrayDeque<>(0);
 
   /** Set by {@link SnapshotInstall} before the group runs. */
   private SnapshotFetcher fetcher;
@@ -99,9 +106,11 @@ public final class GroupSnapshots implements GroupPart {
     this.group = group;
     this.core = core;
     this.applier = applier;
+    this.supply = new SnapshotSupply(context, group);
     this.durable = applier.durable();
     this.flusher = durable == null ? null : new Flusher(context, group, core, durable);
-    this.checkpoints = durable == null ? null : new CheckpointServer(context, group, core, durable);
+    this.checkpoints =
+        durable == null ? null : new CheckpointServer(context, group, core, durable, supply);
     this.cleaner = new SnapshotCleaner(context, group, log);
     this.retryPause =
         new Backoff(
@@ -132,6 +141,10 @@ public final class GroupSnapshots implements GroupPart {
     return checkpoints;
   }
 
+  public SnapshotSupply supply() {
+    return supply;
+  }
+
   public LogTrimmer trimmer() {
     return trimmer;
   }
@@ -149,16 +162,33 @@ public final class GroupSnapshots implements GroupPart {
     return failures;
   }
 
-  /** The same, with the checkpoints that could not be made. */
+  /** The same, with the failures to provide a follower with a snapshot or checkpoint. */
   public int allFailures() {
-    return failures + (checkpoints == null ? 0 : checkpoints.failures());
+    return failures + supply.failures();
   }
 
-  /** Whether a follower that needs a snapshot cannot expect one from this member. */
+  /** Whether a follower needs a snapshot, and cannot expect one from this member. */
   public boolean cannotServe() {
-    return (failures >= CheckpointServer.MAX_FAILURES
-            && (core.snapshotWantedAt() > 0 || (durable == null && isUnusable())))
-        || (checkpoints != null && checkpoints.cannotServe());
+    boolean cannotTake = failures >= SnapshotSupply.MAX_FAILURES || supply.snapshot.isOverdue();
+    boolean lacksOne =
+        cannotTake && (core.snapshotWantedAt() > 0 || (durable == null && isUnusable()));
+    return (lacksOne || supply.isFailing()) && core.isSnapshotNeeded();
+  }
+
+  /** The snapshot at this index could not be read for a follower. */
+  public void onSendFailed(long index) {
+    // Otherwise a newer one has replaced it.
+    if (index == core.status().snapshotIndex()) {
+      supply.onFailure(new IOException("the snapshot at index " + index + " cannot be read"));
+    }
+  }
+
+  /** Only now, so that a listener that asks for the status finds the log compacted. */
+  @Override
+  public void onStatus(Status status) {
+    while (!taken.isEmpty()) {
+      context.listener.onSnapshotTaken(group.id(), taken.remove());
+    }
   }
 
   public void onApplied(long applied) {
@@ -235,6 +265,7 @@ public final class GroupSnapshots implements GroupPart {
       return;
     }
     isTaking = true;
+    supply.snapshot.start();
     reason = why;
     retryAt = Long.MAX_VALUE;
     schedule.onBegun();
@@ -325,15 +356,13 @@ public final class GroupSnapshots implements GroupPart {
     }
     if (trimmer.compactTo(snapshot, bytes, reason)) {
       context.metrics.snapshotsTaken.add(1);
-      context.listener.onSnapshotTaken(group.id(), snapshot);
+      taken.add(snapshot);
     }
     onTakingEnded(snapshot.index());
   }
 
   private void clearFailures() {
-    if (checkpoints != null) {
-      checkpoints.clearFailures();
-    }
+    supply.onSnapshotStored();
     unusable = 0;
     failures = 0;
     retryAt = Long.MAX_VALUE;
@@ -364,6 +393,7 @@ public final class GroupSnapshots implements GroupPart {
     }
     group.touch();
     endAwaiting(ask -> ask.fail(cause));
+    supply.snapshot.end();
     isTaking = false;
     schedule.onFailed(index);
     retryPause.begin(group.ticks());
@@ -375,6 +405,7 @@ public final class GroupSnapshots implements GroupPart {
   private void onTakingEnded(long index) {
     List<SnapshotAsk> answered = awaiting;
     awaiting = List.of();
+    supply.snapshot.end();
     isTaking = false;
     schedule.onLatest(index);
     schedule.onStorageFull(isFull);

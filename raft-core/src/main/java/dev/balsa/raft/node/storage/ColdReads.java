@@ -17,11 +17,16 @@ import java.util.List;
  * core by the loop.
  */
 public final class ColdReads {
+  private static final int MAX_UNMARKED = 10;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
   private final Retries retries;
   private final Runnable onCorrupt;
+
+  /** How many reads in a row have met corruption that the log engine has not marked. */
+  private int unmarked;
 
   public ColdReads(
       HostContext context, GroupHandle group, GroupCore core, Retries retries, Runnable onCorrupt) {
@@ -48,7 +53,11 @@ public final class ColdReads {
   private void read(FetchRequest request, int failures) {
     try {
       List<Entry> entries = context.storage.read(group.id(), request.range(), request.maxBytes());
-      group.post(() -> onRead(request, entries));
+      group.post(
+          () -> {
+            unmarked = 0;
+            onRead(request, entries);
+          });
     } catch (IOException e) {
       group.post(() -> onFailed(request, failures + 1, e));
     }
@@ -66,7 +75,7 @@ public final class ColdReads {
     if (!isStillThere) {
       // Compacted or replaced while the read was under way.
       onRead(request, List.of());
-    } else if (cause instanceof CorruptDataException) {
+    } else if (cause instanceof CorruptDataException && mayBeRepaired()) {
       onCorrupt.run();
       // The core asks again if it still needs them; by then they may be repaired.
       retries.after(context.options.heartbeatTicks(), () -> onRead(request, List.of()));
@@ -75,5 +84,11 @@ public final class ColdReads {
     } else {
       group.health().fail("entries " + request.range() + " could not be read", cause);
     }
+  }
+
+  /** Only marked entries are repaired. A mark may be gone because its repair has just ended. */
+  private boolean mayBeRepaired() {
+    unmarked = context.storage.corruptEntries(group.id()).isEmpty() ? unmarked + 1 : 0;
+    return unmarked < MAX_UNMARKED;
   }
 }

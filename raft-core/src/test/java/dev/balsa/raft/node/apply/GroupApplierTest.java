@@ -16,12 +16,14 @@ import dev.balsa.raft.node.OutcomeTest;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Proposals;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.ReadBatch;
+import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,6 +45,34 @@ class GroupApplierTest {
   private final GroupHealth health = new GroupHealth(context, 1);
   private final GroupApplier<Integer> applier =
       new GroupApplier<>(context, worker, health, machine);
+
+  /** Runs what is posted at once. */
+  private GroupHandle loop() {
+    return new GroupHandle() {
+      @Override
+      public GroupHealth health() {
+        return health;
+      }
+
+      @Override
+      public boolean isStopped() {
+        return false;
+      }
+
+      @Override
+      public void post(Task task) {
+        task.run();
+      }
+
+      @Override
+      public void touch() {}
+
+      @Override
+      public long ticks() {
+        return 0;
+      }
+    };
+  }
 
   private static Entry entry(long index, EntryType type, String text) {
     return Entry.of(new EntryId(1, index), type, Tally.command(text));
@@ -111,7 +141,10 @@ class GroupApplierTest {
       sink.write(Tally.command("a"));
       sink.commit();
     }
-    applier.restore(snapshot, bytes -> {});
+    List<Long> sizes = new ArrayList<>();
+    applier.reportTo(loop(), index -> {});
+    applier.restore(snapshot, sizes::add);
+    assertThat(sizes).containsExactly(1L);
     assertThat(machine.commands()).containsExactly("a");
     assertThat(read).isCompletedWithValue("3 of 3");
   }

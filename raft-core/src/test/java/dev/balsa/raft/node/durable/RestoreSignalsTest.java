@@ -23,7 +23,7 @@ class RestoreSignalsTest {
   @TempDir Path root;
   private DurableCluster cluster;
 
-  /** For each call of the listener, by how much the applied index was below the snapshot. */
+  /** For each call of the listener, by how much the status was behind the snapshot. */
   private final List<Long> missing = new ArrayList<>();
 
   @BeforeEach
@@ -34,6 +34,11 @@ class RestoreSignalsTest {
   private Peer listenTo(Peer peer) {
     peer.listener =
         new NodeListener() {
+          @Override
+          public void onSnapshotTaken(long group, SnapshotMetadata snapshot) {
+            missing.add(snapshot.index() - peer.node.status().snapshotIndex());
+          }
+
           @Override
           public void onSnapshotInstalled(long group, SnapshotMetadata snapshot) {
             missing.add(Math.max(0, snapshot.index() - peer.node.status().appliedIndex()));
@@ -99,5 +104,16 @@ class RestoreSignalsTest {
     CompletableFuture<Integer> inTime = follower.node.read(follower.machine.commands::size);
     cluster.leader().held.clear();
     assertThat(cluster.await(inTime)).isEqualTo(3);
+  }
+
+  @Test
+  void theStatusShowsATakenSnapshotWhenTheListenerIsCalled() throws IOException {
+    Peer peer = listenTo(cluster.follower());
+    peer.crash();
+    peer.start();
+    cluster.write(3);
+    cluster.awaitCaughtUp(peer);
+    peer.compact();
+    assertThat(missing).containsExactly(0L);
   }
 }

@@ -4,9 +4,15 @@ package dev.balsa.raft.node.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -87,7 +93,8 @@ class UnhelpfulLeaderTest {
     behind.start();
     cluster.awaitCaughtUp(behind);
     assertThat(behind.node.status().hardState().term()).isEqualTo(term + 1);
-    cluster.tickUntil(() -> broken.node.readyTerm() > 0);
+    cluster.tick(3_000);
+    assertThat(cluster.leader()).isSameAs(broken);
   }
 
   @Test
@@ -126,5 +133,79 @@ class UnhelpfulLeaderTest {
     lost.start();
     cluster.awaitCaughtUp(lost);
     assertThat(cluster.leader()).isNotSameAs(broken);
+  }
+
+  @Test
+  void aLeaderWhoseCheckpointIsStillStuckTransfersAgain() throws IOException {
+    DurableCluster cluster = start(3);
+    Peer behind = cluster.leaveBehind(5);
+    Peer stuck = cluster.leader();
+    Peer other = cluster.peer(6 - behind.id - stuck.id);
+    stuck.held.add("snapshot");
+    breakCheckpoints(other);
+    behind.start();
+    cluster.tick(5_900);
+    cluster.tickUntil(() -> other.node.readyTerm() > 0);
+    cluster.tickUntil(() -> stuck.node.readyTerm() > 0);
+    other.machine.afterCheckpoint = directory -> {};
+    cluster.awaitCaughtUp(behind);
+  }
+
+  @Test
+  void aSnapshotThatNeverCompletesEndsInATransfer() throws IOException {
+    DurableCluster cluster = new DurableCluster(root, 3).start(Tally::new);
+    cluster.write(3);
+    Peer follower = cluster.follower();
+    Peer stuck = cluster.leader();
+    stuck.held.add("snapshot");
+    cluster.await(follower.node.restoreFromLeader());
+    cluster.tick(6_200);
+    assertThat(follower.host.metrics().snapshotsInstalled.value()).isOne();
+    assertThat(stuck.node.status().snapshotFailures()).isOne();
+  }
+
+  @Test
+  void aSnapshotFileThatCannotBeOpenedEndsInATransfer() throws IOException {
+    DurableCluster cluster = new DurableCluster(root, 3).start(Tally::new);
+    Peer behind = cluster.leaveBehind(5);
+    Peer broken = cluster.leader();
+    broken.disk.snapshots().failOpens(new AccessDeniedException("snapshot"));
+    behind.start(new Tally());
+    cluster.tickUntil(() -> behind.host.metrics().snapshotsInstalled.value() > 0);
+    assertThat(broken.node.status().snapshotFailures()).isGreaterThanOrEqualTo(3);
+  }
+
+  @Test
+  void aCheckpointThatCorruptsAfterItsHashIsReplaced() throws IOException {
+    DurableCluster cluster = new DurableCluster(root, 3);
+    cluster.options = options -> options.checkpointBytesPerSecond(100_000);
+    cluster.start(FileTally::new);
+    Peer behind = cluster.leaveBehind(200);
+    Peer leader = cluster.leader();
+    behind.start();
+    cluster.tickUntil(() -> behind.host.metrics().checkpointBytesReceived.value() > 0);
+    Path file = leader.directory().resolve("checkpoints/1/segment-1000000");
+    FileTime modified = Files.getLastModifiedTime(file);
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[bytes.length - 5] ^= 1;
+    Files.write(file, bytes);
+    Files.setLastModifiedTime(file, modified);
+    cluster.awaitCaughtUp(behind);
+    assertThat(leader.host.metrics().snapshotFailures.value()).isOne();
+  }
+
+  @Test
+  void corruptEntriesThatTheEngineDoesNotMarkFailTheLeader() throws IOException {
+    DurableCluster cluster = new DurableCluster(root, 3);
+    cluster.options = options -> options.entryCacheBytes(4_096);
+    cluster.start(FileTally::new);
+    Peer behind = cluster.follower();
+    Peer broken = cluster.leader();
+    behind.crash();
+    cluster.write(50);
+    broken.disk.failReads(new CorruptDataException("bad checksum", null));
+    behind.start();
+    cluster.awaitCaughtUp(behind);
+    assertThat(broken.node.state()).isEqualTo(NodeState.FAILED);
   }
 }
