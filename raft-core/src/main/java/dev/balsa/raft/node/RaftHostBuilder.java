@@ -112,9 +112,9 @@ public final class RaftHostBuilder {
   /**
    * How many groups can do slow work at once without delaying another; default 4. That many threads
    * start and delete groups and write their snapshots and checkpoints. As many more call {@code
-   * flush}, {@code checkpoint}, {@code install} and {@code close} of durable state machines. Each
-   * machine still gets one call at a time, but what several machines share must be thread-safe.
-   * With 1, one thread does all of the former and the apply thread the latter.
+   * close} of durable state machines and, if {@code applyThreads} is above 1, their {@code flush},
+   * {@code checkpoint} and {@code install}. Each machine still gets one call at a time. With 1, one
+   * thread does all of the former and the apply thread the latter.
    *
    * @throws IllegalArgumentException if {@code count} is below 1
    */

@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.FileTally;
+import dev.balsa.raft.node.sched.MailboxPool;
+import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
@@ -14,16 +18,18 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A call of one group's database does not return, on real threads. The other groups go on. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -36,6 +42,7 @@ class SlowGroupTest {
 
   private final class Slow implements DurableStateMachine<Integer> {
     final FileTally database = new FileTally();
+    final Map<String, String> threads = new ConcurrentHashMap<>();
     private final String slowCall;
 
     Slow(String slowCall) {
@@ -43,6 +50,7 @@ class SlowGroupTest {
     }
 
     private void enter(String call) {
+      threads.put(call, Thread.currentThread().getName());
       if (call.equals(slowCall)) {
         entered.complete(null);
         released.join();
@@ -170,10 +178,22 @@ class SlowGroupTest {
     assertThat(started).isNotDone();
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void flushHoldsBackItsOwnCommandsInOrder(int applyThreads) throws IOException {
-    RaftHost host = host(1, applyThreads);
+  @Test
+  void withOneApplyThreadRunningMachinesAreCalledByThatThread() throws IOException {
+    released.complete(null);
+    Slow leading = new Slow("");
+    Slow learning = new Slow("install");
+    RaftNode<Integer> learner = transfer(host(1, 1), leading, host(2, 1), learning);
+    entered.join();
+    untilAccepted(learner::readIndex);
+    assertThat(leading.threads.get("flush")).endsWith("apply");
+    assertThat(leading.threads.get("checkpoint")).endsWith("apply");
+    assertThat(learning.threads.get("install")).endsWith("apply");
+  }
+
+  @Test
+  void flushHoldsBackItsOwnCommandsInOrder() throws IOException {
+    RaftHost host = host(1, 2);
     Slow machine = new Slow("flush");
     RaftNode<Integer> node = start(host, 1, machine);
     CompletableFuture<Long> flushed = node.takeSnapshot();
@@ -204,9 +224,9 @@ class SlowGroupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"checkpoint", "write"})
-  void deletionDuringACheckpoint(String call) throws IOException {
-    RaftHost host = host(1, 1);
+  @CsvSource({"checkpoint, 2", "write, 1"})
+  void deletionDuringACheckpoint(String call, int applyThreads) throws IOException {
+    RaftHost host = host(1, applyThreads);
     Slow machine = new Slow(call);
     transfer(host, machine, host(2, 1), new Slow(""));
     entered.join();
@@ -221,7 +241,7 @@ class SlowGroupTest {
 
   @Test
   void install() throws IOException {
-    RaftHost host = host(2, 1);
+    RaftHost host = host(2, 2);
     Slow machine = new Slow("install");
     RaftNode<Integer> learner = transfer(host(1, 1), new Slow(""), host, machine);
 
@@ -229,5 +249,31 @@ class SlowGroupTest {
     released.complete(null);
     untilAccepted(learner::readIndex);
     assertThat(machine.database.commands).containsExactly("a");
+  }
+
+  @Test
+  void anInstallWaitsForItsCheckpointWithoutHoldingTheApplyThread() {
+    HostContext context =
+        new HostContext(
+            () -> 0,
+            TestCluster.disk(1, 1),
+            network.transport("m1"),
+            NodeOptions.DEFAULTS,
+            NodeListener.NONE,
+            root,
+            false,
+            2);
+    GroupHealth group = new GroupHealth(context, 1);
+    group.allowSlowCalls();
+    List<String> calls = new ArrayList<>();
+    context.snapshotsOf(1).add(Task.of(() -> calls.add("checkpoint written")));
+    group.applies().add(Task.of(() -> group.runInstall(() -> calls.add("install"), () -> {})));
+    context.applies.add(Task.of(() -> calls.add("another group")));
+    context.applies.runAll();
+    MailboxPool.Worker files = context.snapshotPool.newWorker();
+    files.runNext();
+    files.runNext();
+    context.applies.runAll();
+    assertThat(calls).containsExactly("another group", "checkpoint written", "install");
   }
 }

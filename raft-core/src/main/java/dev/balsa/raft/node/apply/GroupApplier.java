@@ -267,7 +267,7 @@ public final class GroupApplier<R> {
     if (health.hasFailed()) {
       return;
     }
-    health.runSlow(() -> load(snapshot.id()), () -> onLoaded(snapshot, onRestored));
+    health.runInstall(() -> load(snapshot.id()), () -> onLoaded(snapshot, onRestored));
   }
 
   /** May run beside {@link #report}, so it leaves the applied index alone. */
@@ -358,7 +358,7 @@ public final class GroupApplier<R> {
       view.release();
     }
     if (durable != null) {
-      health.runSlow(durable::close, () -> {});
+      health.runClose(durable::close);
     }
   }
 

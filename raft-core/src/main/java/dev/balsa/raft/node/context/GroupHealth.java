@@ -6,10 +6,12 @@ import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
+import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.PausableMailbox;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,12 +68,42 @@ public final class GroupHealth {
   /**
    * Ends an apply task with a call of a durable state machine that may take long, followed by
    * {@code then} on the apply worker. Only this group's apply tasks wait for it, if the host has
-   * workers for such calls.
+   * workers for such calls and several apply threads.
    */
   public void runSlow(Runnable call, Runnable then) {
+    // With one apply thread, running machines may share data that is not thread-safe.
+    runOn(context.applyPool == null ? null : context.databasePool, call, then);
+  }
+
+  /** Like {@link #runSlow}, for a call that also waits for a checkpoint that is being written. */
+  public void runInstall(Runnable call, Runnable then) {
+    if (context.applyPool == null
+        && applies instanceof PausableMailbox pausable
+        && !context.state.stopping) {
+      // The group's file work runs in order, so no checkpoint is being written after this.
+      pausable.runAside(
+          context.snapshotsOf(id),
+          () -> {},
+          () -> {
+            call.run();
+            then.run();
+          });
+    } else {
+      runSlow(call, then);
+    }
+  }
+
+  /**
+   * Like {@link #runSlow}, with any number of apply threads, because the machine no longer runs.
+   */
+  public void runClose(Runnable call) {
+    runOn(context.databasePool, call, () -> {});
+  }
+
+  private void runOn(@Nullable MailboxPool pool, Runnable call, Runnable then) {
     // A stopping host may have waited for this group's tasks already.
-    if (applies instanceof PausableMailbox pausable && !context.state.stopping) {
-      pausable.runAside(context.databasePool.newMailbox(), call, then);
+    if (pool != null && applies instanceof PausableMailbox pausable && !context.state.stopping) {
+      pausable.runAside(pool.newMailbox(), call, then);
     } else {
       call.run();
       then.run();

@@ -85,7 +85,7 @@ public final class PausableMailbox extends Mailbox {
 
     @Override
     public boolean mayTakeLong() {
-      return !held.isEmpty();
+      return true;
     }
   }
 }
