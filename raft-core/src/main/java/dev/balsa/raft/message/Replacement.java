@@ -12,7 +12,8 @@ import org.jspecify.annotations.NullMarked;
  * @param kind what is said
  * @param replaces for a {@link Kind#REQUEST}, the incarnation that the leader addressed, 0 if it
  *     named none; for a {@link Kind#QUERY} that a host without the group should answer too, the
- *     sender's incarnation; else 0
+ *     incarnation of the repaired host that wants to know, which a host's {@link Kind#EMPTY}
+ *     repeats; else 0
  */
 @NullMarked
 public record Replacement(Route route, long term, Kind kind, long replaces) implements Message {

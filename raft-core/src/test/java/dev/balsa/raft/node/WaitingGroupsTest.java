@@ -3,8 +3,18 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
+import dev.balsa.raft.message.RequestVoteResponse;
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.LogEngine;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -36,9 +46,13 @@ class WaitingGroupsTest {
   }
 
   private void repairWithJoin(long id) {
+    repairWithJoin(id, id * 100 + 1);
+  }
+
+  private void repairWithJoin(long id, long incarnation) {
     TestMember member = cluster.member(id);
     cluster.crash(id);
-    member.disk = TestCluster.disk(id, id * 100 + 1);
+    member.disk = TestCluster.disk(id, incarnation);
     member.contacts = ALL;
     cluster.start(id);
     cluster.tickUntil(
@@ -95,6 +109,101 @@ class WaitingGroupsTest {
     assertThat(gauge(one, "groups_without_leader")).isOne();
     assertThat(gauge(cluster.member(2), "groups_awaiting_admission")).isOne();
     assertThat(gauge(cluster.member(3), "groups_stopped")).isOne();
+  }
+
+  /** Member 4 shares only group 8 with the others, so a repaired host does not know it. */
+  private RaftNode<Integer> foundWithFour(long id) {
+    Members founders = Members.of("1=m1", "2=m2", "4=m4");
+    return await(cluster.member(id).host.groupAsync(8, new Tally(), founders));
+  }
+
+  @Test
+  void aRepairedHostDoesNotHelpToFoundAGroupThatAnUnknownFounderHolds() {
+    repair.write(1);
+    cluster.join(4);
+    RaftNode<Integer> survivor = foundWithFour(4);
+    foundWithFour(2);
+    cluster.tickUntil(() -> survivor.status().hardState().commit() > 0);
+    await(survivor.propose(new byte[1]));
+    cluster.crash(4);
+    repairWithJoin(2);
+    RaftNode<Integer> late = foundWithFour(1);
+    join(2);
+
+    cluster.tick(200);
+    assertThat(late.status().last().index()).isZero();
+  }
+
+  @Test
+  void aRepairedHostDoesNotVoteInATermThatAnUnknownFounderHasReached() {
+    repair.write(1);
+    repairWithJoin(2);
+    Members pair = Members.of("1=m1", "4=m4");
+    await(one.host.groupAsync(9, new Tally(), pair));
+    RaftNode<Integer> shared = await(cluster.join(4).host.groupAsync(9, new Tally(), pair));
+    cluster.tickUntil(() -> shared.status().membership().isBound());
+    cluster.network.intercept(
+        (message, deliver) -> {
+          boolean isElection =
+              message instanceof RequestVote || message instanceof RequestVoteResponse;
+          if (message.from() != 4 || !isElection) {
+            deliver.run();
+          }
+        });
+    RaftNode<Integer> unknown = foundWithFour(4);
+    cluster.tickUntil(() -> unknown.status().hardState().term() == 10);
+    RaftNode<Integer> founder = foundWithFour(1);
+    join(2);
+
+    cluster.tickUntil(() -> founder.status().last().index() > 0);
+    assertThat(founder.status().last().term()).isGreaterThan(10);
+  }
+
+  @Test
+  void reportsOfHostsThatDoNotKnowTheFoundersAreNotEnough() {
+    repair.write(1);
+    repairWithJoin(2);
+    join(2);
+    // A delayed request of a founder that has lost its directory since.
+    Route route = new Route(cluster.member(3).host.self(), new MemberId(2, 0));
+    cluster
+        .member(3)
+        .transport
+        .send(8, new RequestVote(route, 1, false, EntryId.ZERO, EntryId.ZERO, false));
+    cluster.member(3).transport.flush();
+    cluster.tick(5);
+    RaftNode<Integer> founder = foundWithFour(1);
+
+    cluster.tick(200);
+    assertThat(founder.status().last().index()).isZero();
+  }
+
+  @Test
+  void aReportForAnEarlierDirectoryDoesNotCount() {
+    repair.write(1);
+    repairWithJoin(2);
+    List<Runnable> reports = new ArrayList<>();
+    cluster.network.intercept(
+        (message, deliver) -> {
+          if (message instanceof Replacement && message.from() == 3 && message.to() == 1) {
+            reports.add(deliver);
+          } else {
+            deliver.run();
+          }
+        });
+    RaftNode<Integer> founder = found(one);
+    join(2);
+    cluster.tickUntil(() -> !reports.isEmpty());
+    List<Runnable> outdated = List.copyOf(reports);
+    repairWithJoin(2, 202);
+    join(2);
+    cluster.tick(60);
+
+    outdated.forEach(Runnable::run);
+    cluster.tick(100);
+    assertThat(founder.status().last().index()).isZero();
+    reports.get(reports.size() - 1).run();
+    cluster.tickUntil(() -> founder.readyTerm() > 0);
   }
 
   @Test
@@ -186,5 +295,54 @@ class WaitingGroupsTest {
     leader.disk.fillUp();
     CompletableFuture<?> unused = leader.node().propose(new byte[1]);
     cluster.tickUntil(() -> gauge(leader, "groups_storage_full") == 1);
+  }
+
+  @Test
+  void failingSnapshotsHaveAGauge() {
+    repair.write(1);
+    assertThat(gauge(one, "groups_failing_snapshots")).isZero();
+    one.disk.snapshots().failCommits(new IOException("Input/output error"));
+    cluster.tickUntilDone(one.node().takeSnapshot());
+    cluster.tickUntil(() -> gauge(one, "groups_failing_snapshots") == 1);
+
+    one.disk.snapshots().failCommits(null);
+    await(one.node().takeSnapshot());
+    cluster.tickUntil(() -> gauge(one, "groups_failing_snapshots") == 0);
+  }
+
+  @Test
+  void aStalledDiskHasAGauge() {
+    repair.write(1);
+    TestMember member = cluster.follower();
+    assertThat(gauge(member, "groups_disk_stalled")).isZero();
+    member.held.add("log");
+    repair.write(1);
+    cluster.tickUntil(() -> gauge(member, "groups_disk_stalled") == 1);
+
+    member.held.clear();
+    cluster.tickUntil(() -> gauge(member, "groups_disk_stalled") == 0);
+  }
+
+  @Test
+  void stoppedGroupsAreNotCountedIfTheEngineCannotListThem() throws IOException {
+    LogEngine disk = TestCluster.disk(9, 900);
+    InvocationHandler withoutList =
+        (proxy, method, arguments) ->
+            method.getName().equals("storedGroups")
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : method.invoke(disk, arguments);
+    Object engine =
+        Proxy.newProxyInstance(
+            LogEngine.class.getClassLoader(), new Class<?>[] {LogEngine.class}, withoutList);
+    disk.bootstrap(1, SnapshotMetadata.bootstrap(Members.of("9=m9").membership()));
+    TestMember member = new TestMember(9, TestCluster.disk(9, 900));
+    member.host =
+        RaftHost.manualBuilder(() -> 0)
+            .storage((LogEngine) engine)
+            .transport(cluster.network.transport("m9"))
+            .build();
+
+    assertThat(disk.storedGroups()).containsExactly(1L);
+    assertThat(gauge(member, "groups_stopped")).isZero();
   }
 }

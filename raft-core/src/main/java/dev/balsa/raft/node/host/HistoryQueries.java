@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers a repaired host that asks whether a group has any history, where no core can: the group
- * does not run here, or waits to be admitted. See {@link NewGroupCheck}.
+ * does not run here, waits to be admitted, or a founder asks on that host's behalf. See {@link
+ * NewGroupCheck}.
  *
  * <p><b>Threads.</b> The transport's; the log worker looks the group up.
  */
@@ -70,7 +71,8 @@ final class HistoryQueries {
     if (status == null ? context.storage.recover(id) == null : status.last().index() == 0) {
       Route back = new Route(context.identity.member(), query.route().from());
       long term = status == null ? 0 : status.hardState().term();
-      context.transport.send(id, new Replacement(back, term, Replacement.Kind.EMPTY, 0));
+      context.transport.send(
+          id, new Replacement(back, term, Replacement.Kind.EMPTY, query.replaces()));
       context.transport.flush();
     }
   }

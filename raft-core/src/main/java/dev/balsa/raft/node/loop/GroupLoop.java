@@ -27,6 +27,7 @@ import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.PeerUpdates;
+import dev.balsa.raft.node.reconfig.FounderQueries;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
 import dev.balsa.raft.node.reconfig.GroupFounding;
 import dev.balsa.raft.node.reconfig.GroupReplacement;
@@ -154,6 +155,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 events,
                 new PeerUpdates(peers),
                 clients,
+                new FounderQueries(context, peers, core),
                 new NewGroupCheck(context, peers, core, health.id()),
                 replacement,
                 pin,

@@ -88,7 +88,7 @@ public final class PeerGate implements Transport.Listener {
     logChecks = receiver;
   }
 
-  /** Names who answers a query about the history of a group that has no configuration here. */
+  /** Names who answers the queries about a group's history that its core does not. */
   public void onHistoryQuery(BiConsumer<Long, Replacement> receiver) {
     historyQueries = receiver;
   }
@@ -125,7 +125,7 @@ public final class PeerGate implements Transport.Listener {
     PeerGroup at = groups.find(group);
     if (message instanceof Replacement query
         && query.kind() == Replacement.Kind.QUERY
-        && (at == null ? query.replaces() != 0 : at.membership().members().isEmpty())) {
+        && isForHost(query, at)) {
       historyQueries.accept(group, query);
       return;
     }
@@ -140,6 +140,16 @@ public final class PeerGate implements Transport.Listener {
     if (!at.offer(message)) {
       context.metrics.messagesDropped.incrementAndGet();
     }
+  }
+
+  /** Whether the host answers this query about a group's history, and not the group's core. */
+  private static boolean isForHost(Replacement query, PeerGroup at) {
+    if (at == null) {
+      return query.replaces() != 0;
+    }
+    boolean isRelayed =
+        query.replaces() != 0 && query.replaces() != query.route().from().incarnation();
+    return isRelayed || at.membership().members().isEmpty();
   }
 
   private void maybeAnswerStranger(Message message) {

@@ -22,12 +22,16 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>It does not know the founders. So when a candidate with an empty log asks for its vote, it
  * asks every host that it knows, and takes part once all have reported that they never held an
- * entry of the group. It never campaigns.
+ * entry of the group. One of them must be a founder, which answers for all founders; see {@link
+ * FounderQueries}. It never campaigns.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
 public final class NewGroupCheck implements GroupPart {
+  /** A founder of an earlier release would answer without asking the other founders. */
+  static final int FEATURE_LEVEL = 2;
+
   private final HostContext context;
   private final PeerDirectory peers;
   private final GroupCore core;
@@ -37,6 +41,10 @@ public final class NewGroupCheck implements GroupPart {
   /** The highest term that a host has reported; the lost directory may have voted in it. */
   private long highestTerm;
 
+  /** The latest candidate, which this host may not know otherwise; 0 if none. */
+  private long candidate;
+
+  private boolean hasFounderReported;
   private boolean isNew;
 
   public NewGroupCheck(HostContext context, PeerDirectory peers, GroupCore core, long group) {
@@ -63,7 +71,11 @@ public final class NewGroupCheck implements GroupPart {
       return message instanceof RequestVote && message.term() <= highestTerm;
     }
     if (message instanceof RequestVote vote && vote.lastLog().index() == 0 && isWaiting()) {
-      awaited().forEach(this::ask);
+      candidate = vote.from();
+      Set<Long> hosts = awaited();
+      // It may have reported before it ran the group.
+      hosts.add(candidate);
+      hosts.forEach(this::ask);
     } else if (message instanceof Replacement report
         && report.kind() == Replacement.Kind.EMPTY
         && report.route().to().equals(context.identity.member())
@@ -91,8 +103,7 @@ public final class NewGroupCheck implements GroupPart {
   }
 
   private void ask(long host) {
-    // A release at level 0 drops the connection for a message that it cannot read.
-    if (peers.supportsLevel(host, 1)) {
+    if (peers.supportsLevel(host, FEATURE_LEVEL)) {
       Route route = new Route(context.identity.member(), new MemberId(host, 0));
       // The incarnation asks for an answer also from a host that does not run the group.
       long incarnation = route.from().incarnation();
@@ -102,13 +113,15 @@ public final class NewGroupCheck implements GroupPart {
   }
 
   private void onEmpty(Replacement report) {
-    if (!awaited().contains(report.from())) {
+    if (report.from() != candidate && !awaited().contains(report.from())) {
       return;
     }
     empty.add(report.from());
+    // Only a founder's core answers without repeating the incarnation.
+    hasFounderReported |= report.replaces() == 0;
     highestTerm = Math.max(highestTerm, report.term());
     // A majority is not enough: the lost directory may have committed with the host that is silent.
-    if (awaited().isEmpty()) {
+    if (hasFounderReported && awaited().isEmpty()) {
       isNew = true;
       // Without a configuration the core waits for no founder, and stops abstaining at once.
       core.startAsReplacement(true);
