@@ -58,8 +58,7 @@ final class KeyedAttempt<R> implements Call.Attempt<R> {
       return false;
     }
     // So may the key of another call, which this one repeats.
-    if (TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos)
-        >= rejection.timeToLiveMillis) {
+    if (TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos) >= rejection.renewMillis) {
       return false;
     }
     // Below feature level 2, no fence passes a table that was bootstrapped from a longer log.

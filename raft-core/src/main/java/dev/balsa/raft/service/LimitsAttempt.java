@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
@@ -35,8 +37,17 @@ final class LimitsAttempt<R> implements Call.Attempt<R> {
     if (Operation.hasLevelTwo(status)) {
       return node.proposeNoCopy(Operation.CODEC.encode(new Operation.RestampingLimits(limits)));
     }
-    if (reads == MAX_READS || (reads > 0 && status.membership().featureLevel() < 2)) {
+    if (reads > 0 && status.membership().featureLevel() < 2) {
       return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Limits(limits)));
+    }
+    if (reads == MAX_READS) {
+      // The old kind could expire keys early, which level 2 rules out.
+      return CompletableFuture.failedFuture(
+          new RefusedException(
+              new Refusal(
+                  Refusal.Reason.CHANGE_PENDING,
+                  status.leader(),
+                  "change the limits after the membership change has committed")));
     }
     return node.readIndex().thenCompose(index -> make(node, reads + 1));
   }

@@ -12,33 +12,46 @@ import org.jspecify.annotations.NullMarked;
 public final class RejectedException extends RaftException {
   private static final long serialVersionUID = 1;
 
+  /** A call that meets its key's expiry within this time counts as made after it. */
+  private static final long UNDELAYED_MILLIS = 100;
+
   private final Reason reason;
 
-  /** For a {@link #late} attempt, the table's fields of these names; otherwise 0. */
+  /** For a keyed attempt that came too late, the table's field of this name; otherwise 0. */
   final long expiredKeyIndex;
 
-  final long timeToLiveMillis;
+  /** A call that is younger than this may make the attempt again as a new one. */
+  final long renewMillis;
 
   RejectedException(Reason reason, String detail) {
     this(reason, detail, 0, 0);
   }
 
-  private RejectedException(
-      Reason reason, String detail, long expiredKeyIndex, long timeToLiveMillis) {
+  private RejectedException(Reason reason, String detail, long expiredKeyIndex, long renewMillis) {
     super(reason + ": " + detail);
     this.reason = reason;
     this.expiredKeyIndex = expiredKeyIndex;
-    this.timeToLiveMillis = timeToLiveMillis;
+    this.renewMillis = renewMillis;
   }
 
   /** Rejects a keyed attempt whose key may have expired during its call. */
   static RejectedException late(long expiredKeyIndex, long timeToLiveMillis) {
+    return late(expiredKeyIndex, timeToLiveMillis, timeToLiveMillis);
+  }
+
+  private static RejectedException late(
+      long expiredKeyIndex, long timeToLiveMillis, long renewMillis) {
     return new RejectedException(
         Reason.SESSION_EXPIRED,
         "the idempotency key may have expired since the first attempt; keep timeToLive (%s ms) above the retry time and requestTimeout"
             .formatted(timeToLiveMillis),
         expiredKeyIndex,
-        timeToLiveMillis);
+        renewMillis);
+  }
+
+  /** The same for a key that is known to have expired during the call. */
+  static RejectedException expired(long expiredKeyIndex, long timeToLiveMillis) {
+    return late(expiredKeyIndex, timeToLiveMillis, UNDELAYED_MILLIS);
   }
 
   /** Why the attempt was rejected. */
@@ -51,8 +64,8 @@ public final class RejectedException extends RaftException {
     /** The command does not encode or decode, or its key or numbers are out of range. */
     INVALID_COMMAND,
     /**
-     * The session has expired, was closed, or never existed: open a new one. Or a keyed call took
-     * longer than the time to live, so that its key may have expired meanwhile.
+     * The session has expired, was closed, or never existed: open a new one. Or the key of a call
+     * may have expired while that call was in flight.
      */
     SESSION_EXPIRED,
     /** One of the {@link SessionLimits} is reached. Back off, or raise it. */

@@ -26,6 +26,7 @@ final class SessionRows {
   static final byte SESSION = 1;
   static final byte RESULT = 2;
   static final byte KEY = 3;
+  static final byte EXPIRED_KEY = 4;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};
@@ -45,9 +46,9 @@ final class SessionRows {
   long expiredKeyIndex;
 
   /**
-   * As of the last tick that expired a key: the index of the oldest key that it left, or else its
-   * own. {@link #NO_HORIZON} until the first {@link Operation.Fenced}, because feature level 1 has
-   * no such field in the header.
+   * The index of the last tick that expired a key of which no {@link #EXPIRED_KEY} row is left.
+   * {@link #NO_HORIZON} until the first {@link Operation.Fenced}, because feature level 1 has no
+   * such field in the header.
    */
   long keyHorizon = NO_HORIZON;
 
@@ -151,8 +152,9 @@ final class SessionRows {
     return rows.subMap(new byte[] {kind}, true, new byte[] {(byte) (kind + 1)}, false);
   }
 
+  /** Whether there is no session and no key. Records of expired keys are not worth ticks. */
   boolean isEmpty() {
-    return rows.isEmpty();
+    return rows.isEmpty() || rows.firstKey()[0] == EXPIRED_KEY;
   }
 
   long bytes() {

@@ -88,12 +88,29 @@ final class SessionTable<R> {
       // would reject every call.
       rows.limitKeyIndexes(index - 1);
       boolean isLate = Math.max(rows.expiredKeyIndex, rows.keyHorizon) > fenced.afterIndex();
+      if (hasExpiredDuring(fenced, index)) {
+        return Applied.rejected(
+            RejectedException.expired(rows.expiredKeyIndex, rows.limits.timeToLiveMillis),
+            index,
+            clock());
+      }
       return applyKeyed(fenced.keyed(), isLate, index, execution);
     }
     if (command instanceof Operation.Sequenced sequenced) {
       return applySequenced(sequenced, index, execution);
     }
     return Applied.of(execution.run(), index, false, clock());
+  }
+
+  /** Whether the call repeats a key that has expired since it began, and would run twice. */
+  private boolean hasExpiredDuring(Operation.Fenced call, long index) {
+    byte[] key = keyOf(call.keyed());
+    byte[] expired = rows.get(expiredKeyOf(key));
+    // A higher index is from the log of the cluster that this table was bootstrapped from.
+    return expired != null
+        && indexOf(expired) > call.afterIndex()
+        && indexOf(expired) < index
+        && rows.get(key) == null;
   }
 
   private Applied<R> applyKeyed(
@@ -293,6 +310,7 @@ final class SessionTable<R> {
     rows.nowMillis = millis;
     rows.touchHeader();
     setAgeError(0);
+    forgetExpiredKeys(cutoff());
     long newestKey = 0;
     for (byte[] key : usedUntil(cutoff())) {
       if (key[0] == SessionRows.SESSION) {
@@ -300,15 +318,23 @@ final class SessionTable<R> {
       } else {
         newestKey = Math.max(newestKey, indexOf(Objects.requireNonNull(rows.get(key))));
         rows.remove(key);
+        if (rows.keyHorizon != SessionRows.NO_HORIZON) {
+          rows.put(expiredKeyOf(key), stamped(index));
+        }
       }
     }
     if (newestKey > 0) {
       rows.expiredKeyIndex = newestKey;
-      if (rows.keyHorizon != SessionRows.NO_HORIZON) {
-        rows.keyHorizon =
-            rows.ofKind(SessionRows.KEY).values().stream()
-                .mapToLong(SessionTable::indexOf)
-                .reduce(index, Math::min);
+    }
+  }
+
+  /** Drops the records of the keys that expired at this time or before. */
+  private void forgetExpiredKeys(long millis) {
+    for (byte[] key : List.copyOf(rows.ofKind(SessionRows.EXPIRED_KEY).keySet())) {
+      byte[] row = Objects.requireNonNull(rows.get(key));
+      if (longAt(row, 0) <= millis) {
+        rows.keyHorizon = Math.max(rows.keyHorizon, indexOf(row));
+        rows.remove(key);
       }
     }
   }
@@ -327,7 +353,11 @@ final class SessionTable<R> {
         .toList();
   }
 
+  /** The records of expired keys give up their space first. */
   private boolean isFull() {
+    if (rows.bytes() >= rows.limits.maxBytes) {
+      forgetExpiredKeys(Long.MAX_VALUE);
+    }
     return rows.bytes() >= rows.limits.maxBytes;
   }
 
@@ -350,9 +380,17 @@ final class SessionTable<R> {
   }
 
   private void putSession(long id, long acknowledged) {
-    rows.put(
-        sessionKey(id),
-        ByteBuffer.allocate(2 * Long.BYTES).putLong(rows.nowMillis).putLong(acknowledged).array());
+    rows.put(sessionKey(id), stamped(acknowledged));
+  }
+
+  private byte[] stamped(long value) {
+    return ByteBuffer.allocate(2 * Long.BYTES).putLong(rows.nowMillis).putLong(value).array();
+  }
+
+  private static byte[] expiredKeyOf(byte[] key) {
+    byte[] expired = key.clone();
+    expired[0] = SessionRows.EXPIRED_KEY;
+    return expired;
   }
 
   private static long indexOf(byte[] resultRow) {

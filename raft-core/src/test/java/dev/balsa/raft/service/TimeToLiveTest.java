@@ -286,4 +286,34 @@ class TimeToLiveTest {
     assertThat(group.await(call).value()).isEqualTo(1);
     group.assertTotal(1);
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void repeatWhoseRetryOutlastsTheKeyEndsAsUnknown(boolean durable) {
+    start(2, durable);
+    timeToLive(8);
+    group.await(leader.proposeOnce("key", 1L));
+    run(6);
+    delayNextForward();
+    assertThat(group.failureOf(follower.proposeOnce("key", 1L)))
+        .isInstanceOf(OutcomeUnknownException.class);
+    group.assertTotal(1);
+    assertThat(isKept("key")).isFalse();
+  }
+
+  @Test
+  void delayedRepeatDoesNotRunWhileAYoungerKeyRemains() {
+    start(2, false);
+    timeToLive(4);
+    group.await(leader.proposeOnce("key", 1L));
+    run(2.1);
+    group.await(leader.proposeOnce("younger", 0L));
+    run(0.1);
+    delayNextForward();
+    CompletableFuture<?> repeat = follower.proposeOnce("key", 1L);
+    run(4.1);
+    deliverDelayed();
+    group.assertRejected(repeat, Reason.SESSION_EXPIRED, "timeToLive (4000 ms)");
+    group.assertTotal(1);
+  }
 }

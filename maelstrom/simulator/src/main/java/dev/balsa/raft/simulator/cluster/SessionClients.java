@@ -207,7 +207,8 @@ final class SessionClients {
                   reason ->
                       reason == Reason.COMMAND_MISMATCH
                           ? isShared
-                          : reason == Reason.SESSION_EXPIRED && mayHaveExpired(calledAt)));
+                          : reason == Reason.SESSION_EXPIRED
+                              && mayHaveExpired(isApplied ? firstCalledAt : calledAt)));
       if (chance.oneIn(2)) {
         later(drawPause(), this::call);
       }
