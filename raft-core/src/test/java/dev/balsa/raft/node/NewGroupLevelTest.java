@@ -219,4 +219,25 @@ class NewGroupLevelTest {
           .doesNotContain("group deletion");
     }
   }
+
+  @Test
+  void founderThatCrashesAfterItsHandshakeKeepsItsRollback() {
+    upgradeFrom(1, 1, 1, 2);
+    restart(3, 4);
+    SleepingCluster.hold(cluster, message -> message.from() == 1 || message.to() == 1);
+    for (long id : new long[] {3, 4, 1}) {
+      var started = cluster.member(id).host.groupAsync(2, new Tally(), founders(1, 3, 4));
+      await(started);
+      cluster.member(id).nodes.put(2L, started.join());
+    }
+    cluster.member(1).transport.connectTo(3);
+    cluster.member(1).transport.connectTo(4);
+    cluster.tick(1);
+    cluster.crash(1);
+    assertThat(settled(2).isLevelPending()).isTrue();
+
+    cluster.network.intercept((message, delivery) -> delivery.run());
+    cluster.start(1);
+    assertThat(start(2, 1, 3, 4).featureLevel()).isEqualTo(1);
+  }
 }

@@ -13,6 +13,8 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake.Stage;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -28,6 +30,11 @@ public final class OwnRun {
   private final PeerReports reports;
   private volatile boolean isReached;
   private volatile boolean isAnnounced;
+
+  /** The peers that {@link #repeatLevel} has notified in the tick {@code repeatedAt}. */
+  private final Set<Long> repeatedTo = new TreeSet<>();
+
+  private long repeatedAt;
 
   OwnRun(HostContext context, PeerReports reports) {
     this.context = context;
@@ -63,6 +70,21 @@ public final class OwnRun {
       peers.forEach(this::notice);
       context.transport.flush();
     }
+  }
+
+  /** Reports the level again, but once a tick at most: thousands of groups may begin together. */
+  public void repeatLevel(long peer, long tick) {
+    if (isFirstRepeat(peer, tick)) {
+      reportLevel(List.of(peer));
+    }
+  }
+
+  private synchronized boolean isFirstRepeat(long peer, long tick) {
+    if (tick != repeatedAt) {
+      repeatedAt = tick;
+      repeatedTo.clear();
+    }
+    return repeatedTo.add(peer);
   }
 
   /** To be called before any message of this Ready is sent. */

@@ -31,6 +31,9 @@ public final class FoundingLevel implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final int UNKNOWN = -1;
 
+  /** Releases below this level do not report the level that they use. */
+  private static final int NOTICE_LEVEL = 2;
+
   /** What each level from 1 on adds. */
   private static final List<String> FEATURES =
       List.of(
@@ -81,6 +84,9 @@ public final class FoundingLevel implements GroupPart {
     isFounding =
         !isDecided || !isCommitted || (membership.featureLevel() == 0 && !membership.isBound());
     int shared = isFounding ? sharedLevel(membership) : 0;
+    if (shared > 0 && !isDecided && awaitsNotice(status)) {
+      shared = UNKNOWN;
+    }
     int next = isDecided ? (membership.featureLevel() == 0 ? Math.max(0, shared) : 0) : shared;
     if (next != level) {
       level = next;
@@ -98,9 +104,24 @@ public final class FoundingLevel implements GroupPart {
     if (status.leader() != 0 && notifiedTerm != status.hardState().term()) {
       notifiedTerm = status.hardState().term();
       if (context.levels.own() != LevelsInUse.NONE) {
-        peers.ownRun().reportLevel(List.of(status.leader()));
+        long tick = context.clock.nanoTime() / context.options.tick().toNanos();
+        peers.ownRun().repeatLevel(status.leader(), tick);
       }
     }
+  }
+
+  /**
+   * Whether a founder has sent its handshake, and nothing since. It may use a lower level than it
+   * supports, and the higher one would end its rollback. Its notice precedes its first
+   * acknowledgement.
+   */
+  private boolean awaitsNotice(Status status) {
+    return status.progress().stream()
+        .anyMatch(
+            peer ->
+                peer.match() == 0
+                    && levelInUse(peer.id()) == LevelsInUse.NONE
+                    && peers.reports().featureLevel(peer.id()) >= NOTICE_LEVEL);
   }
 
   /** A handshake arrives before the notice that may name a lower level than it does. */
