@@ -112,6 +112,15 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
+   * Whether this transport is configured to listen on that address. Where the groups of a host name
+   * different addresses for it, the host announces one for which this holds. The default is false.
+   * For any thread, also before {@link #start}; must not block.
+   */
+  default boolean listensOn(String address) {
+    return false;
+  }
+
+  /**
    * Whether {@link #send} delivers {@link dev.balsa.raft.message.Sleep} and {@link
    * dev.balsa.raft.message.HostHeartbeat}. The default is false: the transport is then never given
    * one, and idle groups keep sending heartbeats. For any thread.

@@ -263,4 +263,16 @@ class LeaderBalanceTest {
     cluster.tick(80);
     assertThat(counts()).containsExactly(10, 10, 10);
   }
+
+  @Test
+  void aChangeThatSetsNoPriorityDoesNotUndoAnExplicitTransfer() {
+    start(3, 1, false);
+    change(group -> MembershipChange.none().setPriority(1, 1));
+    cluster.tick(50);
+    moveAllTo(2);
+    cluster.tick(1);
+    change(group -> MembershipChange.none().updateContext(3, "m3\nnote"));
+    cluster.tick(100);
+    assertThat(counts()).containsExactly(0, 1, 0);
+  }
 }

@@ -28,6 +28,11 @@ class StaleAddressTest {
         }
 
         @Override
+        public boolean listensOn(String address) {
+          return address.equals("m1");
+        }
+
+        @Override
         public boolean isReachable(long id) {
           return listensAt == null || (!dialed.isEmpty() && current().equals(listensAt));
         }
@@ -137,5 +142,12 @@ class StaleAddressTest {
       cluster.tick(1);
       assertThat(asker.ask("m" + removed.id).addresses()).containsEntry(absent, "new");
     }
+  }
+
+  @Test
+  void aHostAnnouncesTheAddressOnWhichItListens() throws IOException {
+    start("a");
+    await(member.host.groupAsync(9, new Tally(), Members.of("1=former", "2=a")));
+    assertThat(transport.listener.addresses()).containsEntry(1L, "m1");
   }
 }

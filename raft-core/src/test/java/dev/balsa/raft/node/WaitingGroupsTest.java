@@ -2,6 +2,7 @@
 package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.RequestVote;
@@ -344,5 +345,22 @@ class WaitingGroupsTest {
 
     assertThat(disk.storedGroups()).containsExactly(1L);
     assertThat(gauge(member, "groups_stopped")).isZero();
+  }
+
+  @Test
+  void aContactThatHasLeftTheClusterDoesNotKeepANewGroupWaiting() {
+    repair.write(1);
+    repairWithJoin(2);
+    RaftNode<Integer> founder = found(one);
+    await(cluster.member(2).host.joinAsync(8, new Tally(), ALL.and(4, "m4", "")));
+    cluster.tickUntil(() -> founder.readyTerm() > 0);
+    assertThat(await(founder.propose(new byte[1]))).isOne();
+  }
+
+  @Test
+  void aRequestToAGroupThatNoHostHasFoundedNamesTheRemedy() {
+    CompletableFuture<Integer> result = join(2).propose(new byte[1]);
+    cluster.tickUntilDone(result);
+    assertThatThrownBy(result::join).hasMessageContaining("group(id, machine, members)");
   }
 }

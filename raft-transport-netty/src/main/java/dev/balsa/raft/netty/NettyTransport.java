@@ -451,6 +451,13 @@ public final class NettyTransport implements Transport {
   }
 
   @Override
+  public boolean listensOn(String address) {
+    return problemOf(address) == null
+        && Stream.concat(Stream.of(bind), alsoBind.stream())
+            .anyMatch(each -> each.accepts(Address.parse(address)));
+  }
+
+  @Override
   public boolean isOnlyThread() {
     Loops running = loops;
     return running != null && running.isOnlyThread();

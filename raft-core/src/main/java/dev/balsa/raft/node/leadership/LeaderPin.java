@@ -3,7 +3,7 @@ package dev.balsa.raft.node.leadership;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.TimeoutNow;
-import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
@@ -33,7 +33,7 @@ public final class LeaderPin implements GroupPart {
 
   private long formerLeader;
   private long pinnedTerm;
-  private EntryId configuration = EntryId.ZERO;
+  private Membership configuration = Membership.NONE;
   private long endsAt = NEVER;
 
   public LeaderPin(HostContext context, GroupHandle group, GroupCore core) {
@@ -66,7 +66,7 @@ public final class LeaderPin implements GroupPart {
     if (message instanceof TimeoutNow order && order.isPinned() && order.term() >= pinnedTerm) {
       formerLeader = order.from();
       pinnedTerm = order.term() + 1;
-      configuration = core.status().membership().id();
+      configuration = core.status().membership();
       endsAt = group.ticks() + Math.max(1, DURATION.dividedBy(context.options.tick()));
     }
   }
@@ -74,12 +74,26 @@ public final class LeaderPin implements GroupPart {
   @Override
   public void onStatus(Status status) {
     pinsTransfer &= status.transferee() != 0;
-    // A new configuration may set priorities, and is the later decision.
+
     if (status.hardState().term() != pinnedTerm
         || status.role() == RoleType.FOLLOWER
-        || !status.membership().id().equals(configuration)) {
+        || hasNewPriority(status.membership())) {
       end();
     }
+  }
+
+  /** A priority that is set after the transfer is the later decision. */
+  private boolean hasNewPriority(Membership now) {
+    if (formerLeader == 0 || now.id().equals(configuration.id())) {
+      return false;
+    }
+    Membership before = configuration;
+    configuration = now;
+    return now.members().stream()
+        .anyMatch(
+            each ->
+                each.priority()
+                    != (before.contains(each.id()) ? before.member(each.id()).priority() : 0));
   }
 
   @Override

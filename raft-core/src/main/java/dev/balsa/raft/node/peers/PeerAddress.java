@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.peers;
 
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,13 @@ final class PeerAddress {
 
   String latest() {
     return latest;
+  }
+
+  /** The latest claim, unless it fails the test and another passes. */
+  String preferring(Predicate<String> test) {
+    return test.test(latest)
+        ? latest
+        : candidates().stream().filter(test).findFirst().orElse(latest);
   }
 
   String dialed() {

@@ -183,6 +183,11 @@ public final class PeerDirectory {
     return bound.get(id);
   }
 
+  /** Whether a configuration binds this id to a directory. For any thread. */
+  public boolean isBound(long id) {
+    return bound.containsKey(id);
+  }
+
   /** Whether this member's id is bound to this directory. For any thread. */
   public boolean isSelfBound() {
     MemberId self = context.identity.member();
@@ -387,7 +392,8 @@ public final class PeerDirectory {
   private void onClaim(long id, Peer peer, boolean isLatestNew) {
     String latest = peer.address.latest();
     if (id == context.identity.member().id()) {
-      ownAddress = latest;
+      // Groups disagree while this host moves, and a joining member learns only one address.
+      ownAddress = peer.address.preferring(context.transport::listensOn);
     } else if (peer.address.dialed().isEmpty()) {
       if (isLatestNew) {
         knowsReachability |= !context.transport.isReachable(id);
@@ -568,7 +574,8 @@ public final class PeerDirectory {
     peers.forEach(
         (id, peer) -> {
           if (peer.holders > 0) {
-            listening.put(id, peer.address.published());
+            boolean isSelf = id == context.identity.member().id();
+            listening.put(id, isSelf ? ownAddress : peer.address.published());
             if (peer.incarnation != 0) {
               incarnations.put(id, new Binding(peer.incarnation, peer.featureLevel));
             }

@@ -99,7 +99,13 @@ public final class NewGroupCheck implements GroupPart {
     Set<Long> hosts = new TreeSet<>(peers.addresses().keySet());
     hosts.remove(context.identity.member().id());
     hosts.removeAll(empty);
+    // A seed's list of contacts can name a host that has left the cluster since.
+    hosts.removeIf(host -> !peers.isBound(host) && !isConnected(host));
     return hosts;
+  }
+
+  private boolean isConnected(long host) {
+    return peers.reports().incarnation(host) != 0 && context.transport.isReachable(host);
   }
 
   private void ask(long host) {

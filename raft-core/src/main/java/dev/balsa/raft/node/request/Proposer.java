@@ -308,7 +308,7 @@ public final class Proposer<R> {
   public void onTick(long now) {
     isHeld = false;
     while (!waiting.isEmpty() && waiting.peek().deadline <= now) {
-      endings.refuse(waiting.poll(), Refusals.timedOut(context.options, core.status().leader()));
+      endings.refuse(waiting.poll(), Refusals.timedOut(context.options, core.status()));
     }
     pending.expire(
         now, proposal -> endings.endUnknown(proposal, "not known committed in time" + limit()));

@@ -49,6 +49,19 @@ public final class Refusals {
     return new Refusal(Reason.TIMED_OUT, leader, timeLimit(options) + "; " + cause);
   }
 
+  /** The same, for a member that may not have been admitted yet. */
+  static Refusal timedOut(NodeOptions options, Status status) {
+    if (status.leader() != 0 || !status.membership().members().isEmpty()) {
+      return timedOut(options, status.leader());
+    }
+    return new Refusal(
+        Reason.TIMED_OUT,
+        0,
+        timeLimit(options)
+            + "; this member waits to be admitted. Add it on the group's leader; or, to found a"
+            + " new group, call group(id, machine, members) with an unused id");
+  }
+
   public static Refusal indexNotReached(
       NodeOptions options, long index, long applied, long leader) {
     return new Refusal(
@@ -104,6 +117,6 @@ public final class Refusals {
     long leader = core.status().leader();
     return core.isRestoring()
         ? new Refusal(Refusal.Reason.RESTORING, leader)
-        : timedOut(options, leader);
+        : timedOut(options, core.status());
   }
 }

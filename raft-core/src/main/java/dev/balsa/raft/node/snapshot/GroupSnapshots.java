@@ -162,9 +162,9 @@ public final class GroupSnapshots implements GroupPart {
     return failures;
   }
 
-  /** The same, with the failures to provide a follower with a snapshot or checkpoint. */
+  /** The same, with the failures to provide or to fetch a snapshot or checkpoint. */
   public int allFailures() {
-    return failures + supply.failures();
+    return failures + supply.failures() + fetcher.failures();
   }
 
   /** Whether a follower needs a snapshot, and cannot expect one from this member. */

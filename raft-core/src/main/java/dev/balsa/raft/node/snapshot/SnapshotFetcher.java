@@ -45,6 +45,11 @@ final class SnapshotFetcher {
 
   private boolean isFetching;
 
+  /** How many fetches have failed in a row, and the index of the last of them. */
+  private int failures;
+
+  private long failedIndex;
+
   /** The highest index of a fetched snapshot that the core may have taken. */
   private long delivered;
 
@@ -76,6 +81,17 @@ final class SnapshotFetcher {
 
   boolean isFetching() {
     return isFetching;
+  }
+
+  /** Consecutive failures, until a fetch succeeds or the member catches up without one. */
+  int failures() {
+    if (failures > 0
+        && !core.isRestoring()
+        && core.firstCorruptIndex() == 0
+        && core.status().hardState().commit() >= failedIndex) {
+      failures = 0;
+    }
+    return failures;
   }
 
   /** The core needs the leader's snapshot. */
@@ -193,6 +209,7 @@ final class SnapshotFetcher {
     }
     isFetching = false;
     lastFailure = null;
+    failures = 0;
     pause.end();
     if (!group.isStopped()) {
       if (core.status().leader() == fetch.from().id()) {
@@ -218,6 +235,8 @@ final class SnapshotFetcher {
             why);
       }
       lastFailure = why;
+      failures++;
+      failedIndex = fetch.snapshot().index();
       group.touch();
       failed = fetch;
       pause.begin(group.ticks());

@@ -208,4 +208,22 @@ class UnhelpfulLeaderTest {
     cluster.awaitCaughtUp(behind);
     assertThat(broken.node.state()).isEqualTo(NodeState.FAILED);
   }
+
+  @Test
+  void theFollowerCountsItsFailedFetchesUntilItHasCaughtUp() throws IOException {
+    DurableCluster cluster = start(3);
+    Peer behind = cluster.leaveBehind(5);
+    for (long id = 1; id <= 3; id++) {
+      breakCheckpoints(cluster.peer(id));
+    }
+    behind.start();
+    cluster.tick(200);
+    assertThat(behind.node.status().snapshotFailures()).isPositive();
+
+    for (long id = 1; id <= 3; id++) {
+      cluster.peer(id).machine.afterCheckpoint = directory -> {};
+    }
+    cluster.awaitCaughtUp(behind);
+    assertThat(behind.node.status().snapshotFailures()).isZero();
+  }
 }

@@ -112,6 +112,14 @@ public record Address(String host, int port) {
             || another.equals("localhost") && LOCALHOST_ADDRESSES.contains(one));
   }
 
+  /** Whether a listener on this address may be what is reached at {@code dialed}. */
+  public boolean accepts(Address dialed) {
+    InetAddress literal = Hosts.literal(host);
+    return literal != null && literal.isAnyLocalAddress()
+        ? port == dialed.port
+        : isSameEndpoint(dialed);
+  }
+
   /** Whether nobody but this machine reaches it. */
   public boolean isLoopback() {
     InetAddress literal = Hosts.literal(host);
