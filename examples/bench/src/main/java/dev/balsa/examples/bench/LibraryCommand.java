@@ -2,6 +2,8 @@
 package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.library.LibraryCluster;
+import dev.balsa.examples.bench.library.MemberSetup;
+import dev.balsa.examples.bench.library.Mode;
 import dev.balsa.examples.bench.library.Peer;
 import dev.balsa.examples.bench.measure.Measurement;
 import java.io.IOException;
@@ -51,6 +53,35 @@ final class LibraryCommand implements Callable<Integer> {
   @Mixin private Rounds rounds;
 
   @Option(
+      names = "--modes",
+      split = ",",
+      defaultValue = "leader",
+      paramLabel = "MODE",
+      description =
+          "Any of ${COMPLETION-CANDIDATES}, in interleaved rounds. Without --against, each is"
+              + " compared with the last. Default: ${DEFAULT-VALUE}.")
+  private Set<Mode> modes;
+
+  @Option(
+      names = "--groups",
+      defaultValue = "48",
+      paramLabel = "COUNT",
+      description = "Groups of the mode groups. Default: ${DEFAULT-VALUE}.")
+  private int groups;
+
+  @Option(
+      names = "--sessions",
+      defaultValue = "16",
+      paramLabel = "COUNT",
+      description = "Sessions of the mode sessions. Default: ${DEFAULT-VALUE}.")
+  private int sessions;
+
+  @Option(
+      names = "--apply-on-loop",
+      description = "Set applyOnLoop. Otherwise all options have their defaults.")
+  private boolean applyOnLoop;
+
+  @Option(
       names = "--against",
       split = ",",
       paramLabel = "LIBRARY",
@@ -64,7 +95,7 @@ final class LibraryCommand implements Callable<Integer> {
       defaultValue = "30",
       paramLabel = "SECONDS",
       description =
-          "With --against: each library's unmeasured first load. Default: ${DEFAULT-VALUE}.")
+          "With --against or --modes: each one's unmeasured first load. Default: ${DEFAULT-VALUE}.")
   private int jitWarmUpSeconds;
 
   @Option(
@@ -90,7 +121,7 @@ final class LibraryCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     check();
     PrintWriter out = spec.commandLine().getOut();
-    if (!peers.isEmpty()) {
+    if (!peers.isEmpty() || !modes.equals(Set.of(Mode.LEADER))) {
       return compare(out);
     }
     if (!json) {
@@ -101,7 +132,7 @@ final class LibraryCommand implements Callable<Integer> {
     }
     long errors = 0;
     try (Scratch scratch = Scratch.in(directory);
-        LibraryCluster cluster = new LibraryCluster(scratch.path())) {
+        LibraryCluster cluster = new LibraryCluster(scratch.path(), setup(Mode.LEADER))) {
       for (int count : outstanding) {
         Measurement median = measure(cluster, count);
         print(out, count, median);
@@ -112,18 +143,25 @@ final class LibraryCommand implements Callable<Integer> {
   }
 
   private int compare(PrintWriter out) throws IOException, InterruptedException {
-    String classPath = Peer.classPath(peersDirectory);
+    String classPath = peers.isEmpty() ? "" : Peer.classPath(peersDirectory);
+    Duration warmUp = Duration.ofSeconds(jitWarmUpSeconds);
     try (Scratch scratch = Scratch.in(directory);
         PeerComparison libraries = new PeerComparison(payloadBytes, spec.commandLine().getErr())) {
-      libraries.start(
-          List.copyOf(peers),
-          classPath,
-          scratch.path(),
-          outstanding,
-          Duration.ofSeconds(jitWarmUpSeconds));
-      libraries.measure(outstanding, rounds).print(out, json);
+      for (Mode mode : modes) {
+        libraries.add(setup(mode), scratch.path());
+        libraries.warmUp(outstanding, mode == Mode.FDATASYNC ? Duration.ZERO : warmUp);
+      }
+      for (Peer peer : peers) {
+        libraries.add(peer, classPath, scratch.path());
+        libraries.warmUp(outstanding, warmUp);
+      }
+      libraries.measure(outstanding, rounds, Math.max(1, peers.size())).print(out, json);
       return libraries.errors() == 0 ? 0 : 1;
     }
+  }
+
+  private MemberSetup setup(Mode mode) {
+    return new MemberSetup(mode, groups, sessions, applyOnLoop);
   }
 
   private Measurement measure(LibraryCluster cluster, int count)
@@ -160,6 +198,8 @@ final class LibraryCommand implements Callable<Integer> {
     require(
         jitWarmUpSeconds >= 0 && jitWarmUpSeconds <= 3600,
         "--jit-warm-up must be 0 to 3600 seconds, but is " + jitWarmUpSeconds);
+    require(groups >= 1 && groups <= 1000, "--groups must be 1 to 1000, but is " + groups);
+    require(sessions >= 1 && sessions <= 1000, "--sessions must be 1 to 1000, but is " + sessions);
     rounds.check();
   }
 

@@ -69,4 +69,29 @@ class LibraryCommandTest {
         .contains("--seconds must be more than 0")
         .contains("nowhere is no directory");
   }
+
+  @Test
+  @Tag("e2e")
+  void eachModeIsComparedWithTheLast() {
+    int status =
+        run(
+            "library",
+            "--dir=" + directory,
+            "--modes=groups,sessions,follower,reads,fdatasync,leader",
+            "--groups=3",
+            "--sessions=2",
+            "--outstanding=4",
+            "--seconds=0.5",
+            "--warm-up=0",
+            "--jit-warm-up=1",
+            "--rounds=1");
+
+    assertThat(status).as(err.toString()).isZero();
+    for (String mode : new String[] {"groups", "sessions", "follower", "reads", "fdatasync"}) {
+      assertThat(out.toString())
+          .containsPattern("ops/s, 4 outstanding +[0-9.]+ +" + mode + " / balsa");
+    }
+    assertThat(out.toString()).containsPattern("cpu us/op, 4 outstanding +[1-9].* groups");
+    assertThat(directory).isEmptyDirectory();
+  }
 }

@@ -25,11 +25,16 @@ public final class LibraryCluster implements AutoCloseable {
 
   /** Starts them, with the options of this JVM. */
   public LibraryCluster(Path directory) throws IOException {
+    this(directory, new MemberSetup(Mode.LEADER, 1, 1, false));
+  }
+
+  /** The same with another setup. */
+  public LibraryCluster(Path directory, MemberSetup setup) throws IOException {
     this(
         directory,
         LibraryMember.class.getName(),
         System.getProperty("java.class.path"),
-        List.of(),
+        setup.javaOptions(),
         1);
   }
 
@@ -55,7 +60,13 @@ public final class LibraryCluster implements AutoCloseable {
   /** One run, on whichever member leads; waits until one does. */
   public Measurement run(int outstanding, int payloadBytes, Duration time)
       throws IOException, InterruptedException {
-    String question = LoadProtocol.question(outstanding, payloadBytes, time);
+    return run(Mode.LEADER, outstanding, payloadBytes, time);
+  }
+
+  /** One run, on the first member that takes a load of this mode. */
+  public Measurement run(Mode mode, int outstanding, int payloadBytes, Duration time)
+      throws IOException, InterruptedException {
+    String question = LoadProtocol.question(mode, outstanding, payloadBytes, time);
     for (long tries = PATIENCE.toMillis() / PAUSE.toMillis(); tries > 0; tries--) {
       for (int i = 0; i < MEMBERS; i++) {
         double before = cpu.cpuSeconds();

@@ -1,26 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.library;
 
-import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
-import io.netty.channel.EventLoop;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.concurrent.CompletableFuture;
+import java.util.List;
 
-/**
- * A member without a service, as a process of its own; one thread turns its connections and Raft,
- * as is best where there are few processors. It speaks {@link LoadProtocol}.
- */
+/** A member without a service, as a process of its own. It speaks {@link LoadProtocol}. */
 final class LibraryMember {
   private LibraryMember() {}
 
@@ -36,32 +30,23 @@ final class LibraryMember {
   private static Proposer start(String[] arguments) throws IOException {
     long self = Long.parseLong(arguments[0]);
     Members members = Members.of(Arrays.copyOfRange(arguments, 2, arguments.length));
-    EventLoop loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()).next();
-    RaftNode<Void> node =
-        RaftNode.<Void>builder()
+    MemberSetup setup = MemberSetup.ofThisJvm();
+    RaftHost host =
+        RaftHost.builder()
             .self(self)
-            .storage(Wal.openOrFormat(Path.of(arguments[1]), members.clusterId("bench"), self))
-            .transport(
-                NettyTransport.builder()
-                    .bind(members.addresses().get(self))
-                    .options(options -> options.eventLoops(loop))
-                    .build())
-            .loop(loop)
-            .stateMachine(new Nothing())
-            .options(NodeOptions.builder().applyOnLoop(true).build())
-            .bootstrap(members)
+            .storage(Wal.in(Path.of(arguments[1])))
+            .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
+            .options(options -> options.applyOnLoop(setup.applyOnLoop()))
+            .bootstrap(members, "bench")
             .start();
-    return new Proposer() {
-      @Override
-      public boolean isLeader() {
-        return node.status().role() == RoleType.LEADER;
-      }
-
-      @Override
-      public CompletableFuture<?> propose(byte[] command) {
-        return node.propose(command);
-      }
-    };
+    if (setup.mode() == Mode.SESSIONS) {
+      return new SessionProposer(host, setup.sessions());
+    }
+    List<RaftNode<Void>> nodes = new ArrayList<>();
+    for (int id = 1; id <= (setup.mode() == Mode.GROUPS ? setup.groups() : 1); id++) {
+      nodes.add(host.group(id, new Nothing()));
+    }
+    return new GroupProposer(List.copyOf(nodes));
   }
 
   /** The service that there is none of. */

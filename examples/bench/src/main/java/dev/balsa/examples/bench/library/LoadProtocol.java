@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class LoadProtocol {
-  /** The answer of a member that does not lead. */
+  /** The answer of a member that does not take this load. */
   static final String FOLLOWS = "follows";
 
   private LoadProtocol() {}
@@ -31,7 +31,7 @@ public final class LoadProtocol {
       BufferedReader in =
           new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
       for (String line = in.readLine(); line != null; line = in.readLine()) {
-        answers.println(member.isLeader() ? measure(member, line.split(" ", -1)) : FOLLOWS);
+        answers.println(measure(member, line.split(" ", -1)));
       }
     } catch (Throwable e) {
       e.printStackTrace(System.err);
@@ -41,13 +41,17 @@ public final class LoadProtocol {
     System.exit(0);
   }
 
-  static String question(int outstanding, int payloadBytes, Duration time) {
-    return outstanding + " " + payloadBytes + " " + time.toMillis();
+  static String question(Mode mode, int outstanding, int payloadBytes, Duration time) {
+    return outstanding + " " + payloadBytes + " " + time.toMillis() + " " + mode.name();
   }
 
   private static String measure(Proposer member, String[] question) throws InterruptedException {
+    var request = member.request(Mode.valueOf(question[3]));
+    if (request == null) {
+      return FOLLOWS;
+    }
     Measurement measured =
-        new ProposalLoad(member, Integer.parseInt(question[1]))
+        new ProposalLoad(request, Integer.parseInt(question[1]))
             .run(Integer.parseInt(question[0]), Duration.ofMillis(Long.parseLong(question[2])));
     return String.format(
         Locale.ROOT,

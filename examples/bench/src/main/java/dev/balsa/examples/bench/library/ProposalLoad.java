@@ -4,9 +4,11 @@ package dev.balsa.examples.bench.library;
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Measurement;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
@@ -17,7 +19,7 @@ import org.HdrHistogram.Histogram;
 final class ProposalLoad {
   private static final Duration DRAIN = Duration.ofSeconds(30);
 
-  private final Proposer node;
+  private final Function<byte[], CompletableFuture<?>> request;
   private final byte[] payload;
 
   /** Most is recorded by the member's apply worker, but what is refused ends where it was asked. */
@@ -27,8 +29,8 @@ final class ProposalLoad {
   private CountDownLatch open;
   private volatile boolean isOver;
 
-  ProposalLoad(Proposer node, int payloadBytes) {
-    this.node = node;
+  ProposalLoad(Function<byte[], CompletableFuture<?>> request, int payloadBytes) {
+    this.request = request;
     this.payload = new byte[payloadBytes];
   }
 
@@ -52,7 +54,7 @@ final class ProposalLoad {
   private void next() {
     long begin = System.nanoTime();
     // The log keeps the array.
-    node.propose(payload.clone()).whenComplete((nothing, failure) -> end(begin, failure));
+    request.apply(payload.clone()).whenComplete((nothing, failure) -> end(begin, failure));
   }
 
   /** After a failure there is one less at a time: else a member that refuses would be asked on. */

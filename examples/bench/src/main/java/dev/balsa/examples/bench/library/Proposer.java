@@ -2,7 +2,9 @@
 package dev.balsa.examples.bench.library;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A running member of any Raft library, as the load sees it. Any thread may call it. */
 @NullMarked
@@ -15,4 +17,9 @@ public interface Proposer {
    * a majority and applied on this member.
    */
   CompletableFuture<?> propose(byte[] command);
+
+  /** The request of a load in this mode; null if that load belongs on another member, or later. */
+  default @Nullable Function<byte[], CompletableFuture<?>> request(Mode mode) {
+    return isLeader() ? this::propose : null;
+  }
 }

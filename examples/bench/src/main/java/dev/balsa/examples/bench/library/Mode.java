@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.bench.library;
+
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+
+/** What the load does. */
+@NullMarked
+public enum Mode {
+  /** Proposes to one group at its leader. */
+  LEADER,
+  /** Proposes to one group at a follower. */
+  FOLLOWER,
+  /** Makes linearizable reads at the leader. */
+  READS,
+  /** Proposes on one host to many groups in rotation. Their leaders are spread over all hosts. */
+  GROUPS,
+  /** Proposes typed commands at the leader, through several sessions in rotation. */
+  SESSIONS,
+  /** Writes and syncs one payload at a time, without Raft: the floor of a command's latency. */
+  FDATASYNC;
+
+  /** The mode whose members also serve this one. */
+  public Mode members() {
+    return this == FOLLOWER || this == READS ? LEADER : this;
+  }
+
+  /** Its name on the command line and in reports. */
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}
