@@ -75,15 +75,22 @@ final class Hunt {
   /**
    * Runs seeds until a promise is broken, or so much CPU time is spent.
    *
+   * @param needsSwarm whether to skip the turns, because none found this change before
    * @throws IllegalStateException if the change does not compile
    */
-  Find run(Duration cpuAtMost) throws IOException, InterruptedException {
-    if (!PlantedRun.compile(change, directory)) {
-      throw new IllegalStateException(change + ": does not compile");
+  Find run(Duration cpuAtMost, boolean needsSwarm) throws IOException, InterruptedException {
+    // The compiler's file manager is shared.
+    synchronized (PlantedRun.class) {
+      if (!PlantedRun.compile(change, directory)) {
+        throw new IllegalStateException(change + ": does not compile");
+      }
     }
     String area = change.id().split("-", 2)[0];
     if (FOCUSED.containsKey(area)) {
       return run(FOCUSED.get(area), SEEDS, cpuAtMost);
+    }
+    if (needsSwarm || area.equals("operator")) {
+      return run(needsSwarm ? Profile.SWARM.name() : area, SEEDS, cpuAtMost);
     }
     Find inStories = run("all", Profile.all().size(), cpuAtMost);
     Duration left = cpuAtMost.minusSeconds(inStories.cpuSeconds());

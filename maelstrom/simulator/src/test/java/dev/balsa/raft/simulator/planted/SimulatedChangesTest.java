@@ -14,6 +14,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -59,16 +62,38 @@ class SimulatedChangesTest {
       Files.deleteIfExists(file);
     }
     Finds finds = new Finds(file);
-    return select(wanted).stream()
-        .filter(change -> !isDone(finds.of(change), cpuAtMost))
-        .map(change -> dynamicTest(change.toString(), () -> hunt(change, cpuAtMost, finds)));
+    ExecutorService jobs = Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors());
+    List<DynamicTest> tests = new ArrayList<>();
+    for (PlantedChange change :
+        select(wanted).stream().filter(each -> !isDone(finds.of(each), cpuAtMost)).toList()) {
+      Future<Find> find = jobs.submit(() -> hunt(change, cpuAtMost, finds));
+      tests.add(
+          dynamicTest(
+              change.toString(),
+              () -> assertThat(find.get().isCaught()).as(find.get().toString()).isTrue()));
+    }
+    jobs.shutdown();
+    return tests.stream();
+  }
+
+  private static Optional<Find> recorded(PlantedChange change) throws IOException {
+    return Finds.readTable(PAGE).stream().filter(find -> find.isOf(change)).findFirst();
+  }
+
+  /**
+   * A bug of a Raft rule or a storage fault has tagged tests, and counts once it has been found.
+   */
+  private static boolean isFindable(PlantedChange change) throws IOException {
+    return change.id().matches("(R-|W)[0-9].*")
+        ? recorded(change).isPresent()
+        : !Finds.isListedAsMissed(PAGE, change);
   }
 
   private static List<PlantedChange> select(String wanted) throws IOException {
     List<PlantedChange> selected = new ArrayList<>();
     for (PlantedChange change : CHANGES) {
       if (wanted.equals("all")
-          || (wanted.equals("findable") && !Finds.isListedAsMissed(PAGE, change))
+          || (wanted.equals("findable") && isFindable(change))
           || List.of(wanted.split(",")).contains(change.id())) {
         selected.add(change);
       }
@@ -77,7 +102,7 @@ class SimulatedChangesTest {
   }
 
   @Test
-  void theExtendedRunLeavesOutOnlyWhatThePageListsAsNotFound() throws IOException {
+  void theExtendedRunLeavesOutWhatThePageListsAsNotFound() throws IOException {
     assertThat(select("findable"))
         .extracting(PlantedChange::id)
         .contains("R-01", "sleep-01")
@@ -90,12 +115,16 @@ class SimulatedChangesTest {
         .isPresent();
   }
 
-  private void hunt(PlantedChange change, Duration cpuAtMost, Finds finds) throws Exception {
+  private Find hunt(PlantedChange change, Duration cpuAtMost, Finds finds) throws Exception {
     Path own = Files.createTempDirectory(directory, change.id());
-    Find find = new Hunt(change, own).run(cpuAtMost);
-    finds.put(find);
+    boolean needsSwarm =
+        recorded(change).filter(find -> find.profile().equals("swarm")).isPresent();
+    Find find = new Hunt(change, own).run(cpuAtMost, needsSwarm);
+    synchronized (finds) {
+      finds.put(find);
+    }
     System.out.println(find);
-    assertThat(find.isCaught()).as(find.toString()).isTrue();
+    return find;
   }
 
   @Test
