@@ -15,14 +15,16 @@ import org.jspecify.annotations.NullMarked;
 /** Lists the public fields of {@link Meters} by reflection, so that none can be left out. */
 @NullMarked
 final class MetricList {
+  private static final List<Field> FIELDS =
+      Arrays.stream(Meters.class.getFields())
+          .sorted(Comparator.comparing(MetricList::nameOf))
+          .toList();
+
   private MetricList() {}
 
   /** One call of a visitor for each metric, ordered by name. */
   static List<Consumer<MetricVisitor>> of(Meters meters) {
-    return Arrays.stream(Meters.class.getFields())
-        .sorted(Comparator.comparing(MetricList::nameOf))
-        .map(field -> visitOf(field, meters))
-        .toList();
+    return FIELDS.stream().map(field -> visitOf(field, meters)).toList();
   }
 
   private static Consumer<MetricVisitor> visitOf(Field field, Meters meters) {
