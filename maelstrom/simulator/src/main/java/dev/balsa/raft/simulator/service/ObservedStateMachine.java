@@ -30,8 +30,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   private final TreeMap<Long, R> awaited = new TreeMap<>();
 
   private long lastApplied;
-  private String origin;
-  private long originNanos;
+  private Origin origin;
   private boolean failsNext;
   private boolean hasFailed;
   private boolean isClosed;
@@ -40,8 +39,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     this.delegate = delegate;
     this.member = home.owner.observed();
     this.shared = home.shared;
-    this.origin = "started with an empty state";
-    this.originNanos = shared.scheduler.now();
+    this.origin = new Origin("started with an empty state", shared.scheduler.now());
   }
 
   /** The index of the last command that the state contains; 0 if none. */
@@ -88,15 +86,22 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   /** The last start or restore, for a report. */
-  String origin() {
-    return String.format(Locale.ROOT, "%s, at %.3f ms", origin, originNanos / 1e6);
+  Origin origin() {
+    return origin;
+  }
+
+  /** Formatted only when a check fails: every compared state has one. */
+  record Origin(String how, long nanos) {
+    @Override
+    public String toString() {
+      return String.format(Locale.ROOT, "%s, at %.3f ms", how, nanos / 1e6);
+    }
   }
 
   /** The whole state was replaced by the one after this command. */
   void onReplaced(long lastCommand, String how) {
     lastApplied = lastCommand;
-    origin = how;
-    originNanos = shared.scheduler.now();
+    origin = new Origin(how, shared.scheduler.now());
     shared.checkers.onRestored(member, lastCommand);
     checkInvariants();
   }

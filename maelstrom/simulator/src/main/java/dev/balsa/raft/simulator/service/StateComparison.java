@@ -31,11 +31,16 @@ final class StateComparison<R> {
 
   /** One member's state. The content is a description in UTF-8, or the start of a snapshot. */
   private static final class State {
-    String member = "";
-    String origin = "";
+    final String member;
+    final ObservedStateMachine.Origin origin;
     long digest;
     byte @Nullable [] content;
     boolean isText;
+
+    State(ObservedStateMachine<?> machine) {
+      member = machine.member.toString();
+      origin = machine.origin();
+    }
   }
 
   private final Conversation<R> service;
@@ -76,9 +81,7 @@ final class StateComparison<R> {
   }
 
   private State read(ObservedStateMachine<R> machine) {
-    State state = new State();
-    state.member = machine.member.toString();
-    state.origin = machine.origin();
+    State state = new State(machine);
     byte[] digest = service.stateDigest(machine.delegate());
     String text = service.describeState(machine.delegate());
     if (text != null) {
@@ -92,7 +95,8 @@ final class StateComparison<R> {
     } else if (machine.delegate() instanceof DurableStateMachine) {
       verdict.violated(
           Property.NO_FAILURE,
-          "a DurableStateMachine has no snapshot to compare members by; simulate a Service that overrides describeState or stateDigest");
+          "a DurableStateMachine has no snapshot to compare members by; simulate a Service that"
+              + " overrides describeState or stateDigest");
     } else {
       ByteArrayOutputStream start = new ByteArrayOutputStream();
       StateMachine.Snapshot snapshot = machine.delegate().snapshot();
@@ -123,7 +127,8 @@ final class StateComparison<R> {
     byte[] right = other.content;
     int at = left == null || right == null ? -1 : Arrays.mismatch(left, right);
     if (left == null || right == null || at < 0) {
-      return "  the digests differ; to see where, let Service.describeState cover the whole state, in up to 1 MiB";
+      return "  the digests differ; to see where, let Service.describeState cover the whole state,"
+          + " in up to 1 MiB";
     }
     // A long line would be cut off before the difference.
     boolean isByLine =
@@ -146,7 +151,9 @@ final class StateComparison<R> {
             excerpt(right, from),
             one.isText
                 ? ""
-                : "\n  if equal states may write different bytes, override Service.describeState or stateDigest");
+                : "\n"
+                    + "  if equal states may write different bytes, override"
+                    + " Service.describeState or stateDigest");
   }
 
   private static String excerpt(byte[] bytes, int from) {
