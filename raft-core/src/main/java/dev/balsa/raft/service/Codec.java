@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -49,7 +48,7 @@ public interface Codec<T> {
    * @throws IOException if they are malformed, too few or too many
    */
   default T decode(byte[] bytes) throws IOException {
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    DataInputStream in = new DataInputStream(new ArrayStreams.Input(bytes));
     T value;
     try {
       value = Objects.requireNonNull(read(in), "the codec returned null");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
@@ -23,13 +22,13 @@ final class Encoding {
   }
 
   static byte[] bytes(Content content) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    ArrayStreams.Output bytes = new ArrayStreams.Output();
     try {
       content.writeTo(new DataOutputStream(bytes));
     } catch (IOException e) {
       throw new IllegalArgumentException("the value cannot be encoded: " + e.getMessage(), e);
     }
-    return bytes.toByteArray();
+    return bytes.finish();
   }
 
   static void writeBytes(byte[] value, DataOutputStream out) throws IOException {

@@ -131,17 +131,24 @@ sealed interface Operation {
     Encoding.requireVersion("the entry", in.readUnsignedByte(), VERSION);
     int kind = in.readUnsignedByte();
     return switch (kind) {
-      case 0 -> new Plain(in.readAllBytes());
-      case 1 -> new Keyed(Encoding.readString(in), in.readAllBytes());
-      case 2 -> new Sequenced(in.readLong(), in.readLong(), in.readLong(), in.readAllBytes());
+      case 0 -> new Plain(rest(in));
+      case 1 -> new Keyed(Encoding.readString(in), rest(in));
+      case 2 -> new Sequenced(in.readLong(), in.readLong(), in.readLong(), rest(in));
       case 3 -> new Open();
       case 4 -> new Close(in.readLong());
       case 5 -> new Tick(in.readLong(), in.readLong());
       case 6 -> new Limits(SessionLimits.read(in));
-      case 7 -> new Retry(in.readLong(), new Keyed(Encoding.readString(in), in.readAllBytes()));
+      case 7 -> new Retry(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 8 -> new RestampingLimits(SessionLimits.read(in));
-      case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), in.readAllBytes()));
+      case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       default -> throw new IOException("unknown entry kind " + kind);
     };
+  }
+
+  /** An entry is always read from an array. {@code readAllBytes} would allocate 8 KiB for each. */
+  private static byte[] rest(DataInputStream in) throws IOException {
+    byte[] rest = new byte[in.available()];
+    in.readFully(rest);
+    return rest;
   }
 }

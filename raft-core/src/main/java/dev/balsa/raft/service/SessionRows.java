@@ -5,12 +5,14 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.NavigableMap;
-import java.util.NavigableSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,8 @@ final class SessionRows {
 
   private static final byte[] HEADER = {0};
   private static final int VERSION = 1;
+  private static final VarHandle LONGS =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
   /** The heap that a tree node and two array headers take. Fixed, since it decides rejections. */
   private static final int ROW_OVERHEAD = 80;
@@ -53,7 +57,10 @@ final class SessionRows {
   long keyHorizon = NO_HORIZON;
 
   private final NavigableMap<byte[], byte[]> rows = newMap();
-  private final NavigableSet<byte[]> changed = new TreeSet<>(Arrays::compareUnsigned);
+
+  /** The keys that this batch has changed, with repeats. */
+  private List<byte[]> changed = new ArrayList<>();
+
   private long bytes;
   private int sessions;
 
@@ -64,7 +71,28 @@ final class SessionRows {
   private byte @Nullable [] storedHeader;
 
   static NavigableMap<byte[], byte[]> newMap() {
-    return new TreeMap<>(Arrays::compareUnsigned);
+    return new TreeMap<>(SessionRows::compare);
+  }
+
+  /** The order of {@link Arrays#compareUnsigned}, but faster for a kind followed by numbers. */
+  static int compare(byte[] a, byte[] b) {
+    int shared = Math.min(a.length, b.length);
+    for (int at = 0; at < shared; ) {
+      boolean isWord = at > 0 && at + Long.BYTES <= shared;
+      int order =
+          isWord
+              ? Long.compareUnsigned(longAt(a, at), longAt(b, at))
+              : Byte.compareUnsigned(a[at], b[at]);
+      if (order != 0) {
+        return order;
+      }
+      at += isWord ? Long.BYTES : 1;
+    }
+    return a.length - b.length;
+  }
+
+  static long longAt(byte[] bytes, int offset) {
+    return (long) LONGS.get(bytes, offset);
   }
 
   /** Rebuilds the table from stored rows, and checks that they are the ones that were written. */
@@ -92,7 +120,7 @@ final class SessionRows {
       throw corrupt("the header row is malformed (" + e + ")");
     }
     stored.tailMap(HEADER, false).forEach(table::put);
-    table.changed.clear();
+    table.changed = new ArrayList<>();
     // A lost row would let a command run twice, and a stale one would make members diverge.
     if (!Arrays.equals(header, table.header())) {
       throw corrupt(
@@ -197,7 +225,7 @@ final class SessionRows {
   /** As {@link #takeChanges}, for a machine that stores whole snapshots. */
   void discardChanges() {
     if (!changed.isEmpty()) {
-      changed.clear();
+      changed = new ArrayList<>();
       storedHeader = header();
     }
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.service.SessionRows.longAt;
+
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -139,7 +141,7 @@ final class SessionTable<R> {
     // A delayed attempt carries an older acknowledgement, which must not reopen sequence numbers.
     long acknowledged = Math.max(command.acknowledged(), longAt(session, AFTER_TIME));
     putSession(id, acknowledged);
-    rows.remove(resultKey(id, 0), resultKey(id, acknowledged));
+    removeResults(id, longAt(session, AFTER_TIME), acknowledged);
     if (sequence <= acknowledged) {
       return reject(
           Reason.ALREADY_ACKNOWLEDGED,
@@ -156,6 +158,15 @@ final class SessionTable<R> {
               .formatted(sequence, rows.limits.maxUnacknowledged, acknowledged));
     }
     return runOnce(key, "the sequence number", command, index, execution);
+  }
+
+  /** Removes a session's results above {@code after}, up to {@code last}. It has none below. */
+  private void removeResults(long id, long after, long last) {
+    if (last == after + 1) {
+      rows.remove(resultKey(id, last));
+    } else if (last > after) {
+      rows.remove(resultKey(id, after), resultKey(id, last));
+    }
   }
 
   private Applied<R> runOnce(
@@ -412,9 +423,5 @@ final class SessionTable<R> {
         .putLong(id)
         .putLong(sequence)
         .array();
-  }
-
-  private static long longAt(byte[] bytes, int offset) {
-    return ByteBuffer.wrap(bytes).getLong(offset);
   }
 }
