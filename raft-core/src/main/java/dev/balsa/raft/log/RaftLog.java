@@ -31,6 +31,13 @@ public final class RaftLog {
   /** How many bytes of entries {@link #release} leaves, for a change of leader and for repairs. */
   private static final long RESERVE_BYTES = 1 << 20;
 
+  /**
+   * The reserve is at most one in so many bytes of the cache, which the groups of a host divide.
+   */
+  private static final int RESERVE_SHARE = 64;
+
+  private static final long MIN_RESERVE_BYTES = 16 << 10;
+
   private final TermRuns runs;
   private final EntryCache cache;
   private long cacheBytes;
@@ -308,7 +315,8 @@ public final class RaftLog {
    * they stayed until the cache is full, the GC would copy each one to its old generation.
    */
   public void release(long index) {
-    while (cache.bytes() > RESERVE_BYTES && cache.firstIndex() <= Math.min(index, applied)) {
+    long reserve = Math.max(MIN_RESERVE_BYTES, Math.min(RESERVE_BYTES, cacheBytes / RESERVE_SHARE));
+    while (cache.bytes() > reserve && cache.firstIndex() <= Math.min(index, applied)) {
       cache.evictFirst();
     }
   }
