@@ -9,12 +9,20 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** How followers learn of commits from a leader that applies on its loop. No time passes. */
+/** How followers learn of commits from their leader. */
+@ParameterizedClass
+@ValueSource(booleans = {false, true})
 class CommitNoticeTest {
-  private final TestCluster cluster = new TestCluster(3, 1, options -> options.applyOnLoop(true));
+  private final TestCluster cluster;
   private final List<Heartbeat> notices = new ArrayList<>();
   private TestMember leader;
+
+  CommitNoticeTest(boolean applyOnLoop) {
+    cluster = new TestCluster(3, 1, options -> options.applyOnLoop(applyOnLoop));
+  }
 
   @BeforeEach
   void elect() {
@@ -54,5 +62,30 @@ class CommitNoticeTest {
 
     assertThat(local).isCompleted();
     assertThat(forwarded).isCompletedWithValue(13);
+  }
+
+  @Test
+  void aFollowersClientsDoNotWaitForTheLeadersStateMachine() {
+    leader.held.add("apply");
+    TestMember follower = cluster.other(leader);
+    CompletableFuture<Integer> forwarded = proposeInTurn(follower, 3);
+    cluster.settle();
+    assertThat(forwarded).isCompletedWithValue(3);
+
+    var unused = proposeInTurn(leader, 1);
+    cluster.settle();
+    CompletableFuture<Long> read = follower.node().readIndex();
+    cluster.settle();
+    assertThat(read).isCompletedWithValue(leader.status().last().index());
+  }
+
+  @Test
+  void aStuckStateMachineDelaysFollowersUntilTheNextHeartbeatAtMost() {
+    leader.held.add("apply");
+    var unused = proposeInTurn(leader, 1);
+    cluster.settle();
+    cluster.tick(1);
+    assertThat(cluster.other(leader).status().appliedIndex())
+        .isEqualTo(leader.status().last().index());
   }
 }

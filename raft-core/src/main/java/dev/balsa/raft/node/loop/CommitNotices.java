@@ -4,60 +4,97 @@ package dev.balsa.raft.node.loop;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.ProposeResponse;
+import dev.balsa.raft.message.ReadIndexResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Holds a leader's heartbeats that only announce a new commit index, for one iteration. Clients are
- * answered in between and often propose again at once. The AppendEntries for those commands carries
- * the commit index too, which saves each follower a message and a wake-up.
+ * Holds a leader's heartbeats that only announce a new commit index, until the leader has applied a
+ * batch. Clients are answered in between and often propose again at once. The AppendEntries for
+ * those commands carries the commit index too, which saves each follower a message and a wake-up. A
+ * follower that has forwarded a command or a read is notified at once, and a slow state machine
+ * delays the others by a heartbeat interval at most.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
 @NullMarked
 final class CommitNotices {
-  private List<Heartbeat> held = List.of();
+  private final Consumer<Message> out;
 
-  boolean isEmpty() {
-    return held.isEmpty();
+  /** At most one for each peer. */
+  private final List<Heartbeat> held = new ArrayList<>(0);
+
+  /** By peer, the index for which a client of it waits. */
+  private final Map<Long, Long> awaited = new TreeMap<>();
+
+  CommitNotices(Consumer<Message> out) {
+    this.out = out;
   }
 
   /**
-   * Returns what to send in this iteration: the notices of the last one that are still needed, and
-   * then {@code messages}, without their notices if {@code mayHold}.
+   * Sends these messages, but holds the notices among them if {@code mayHold}. Returns the number
+   * sent.
    */
-  List<Message> exchange(List<Message> messages, boolean mayHold) {
-    if (held.isEmpty() && !mayHold) {
-      return messages;
-    }
-    List<Message> due = new ArrayList<>(held.size() + messages.size());
-    for (int i = 0; i < held.size(); i++) {
-      if (!isCovered(held.get(i), messages)) {
-        due.add(held.get(i));
-      }
-    }
-    // A notice is held once, so a steady stream of commits cannot postpone it.
-    boolean holds = mayHold && held.isEmpty();
-    held = holds ? new ArrayList<>(2) : List.of();
-    for (int i = 0; i < messages.size(); i++) {
-      if (holds && messages.get(i) instanceof Heartbeat notice && !notice.needsAck()) {
-        held.add(notice);
-      } else {
-        due.add(messages.get(i));
-      }
-    }
-    return due;
-  }
-
-  private static boolean isCovered(Heartbeat notice, List<Message> messages) {
+  int send(List<Message> messages, boolean mayHold) {
+    int sent = 0;
     for (int i = 0; i < messages.size(); i++) {
       Message message = messages.get(i);
-      if (message.to() == notice.to() && commitOf(message) >= notice.commit().index()) {
-        return true;
+      sent += releaseBefore(message);
+      if (!updateAwaited(message)
+          && mayHold
+          && message instanceof Heartbeat notice
+          && !notice.needsAck()) {
+        held.add(notice);
+      } else {
+        out.accept(message);
+        sent++;
       }
     }
-    return false;
+    return sent;
+  }
+
+  /** Sends all that is held, and returns how many. */
+  int release() {
+    int count = held.size();
+    for (int i = 0; i < count; i++) {
+      out.accept(held.get(i));
+    }
+    held.clear();
+    return count;
+  }
+
+  /** A held notice is dropped if this message says as much, and otherwise goes first. */
+  private int releaseBefore(Message message) {
+    for (int i = 0; i < held.size(); i++) {
+      if (held.get(i).to() == message.to()) {
+        Heartbeat notice = held.remove(i);
+        if (commitOf(message) >= notice.commit().index()) {
+          return 0;
+        }
+        out.accept(notice);
+        return 1;
+      }
+    }
+    return 0;
+  }
+
+  /** Returns whether a client of the receiver may wait for this message. */
+  private boolean updateAwaited(Message message) {
+    if (message instanceof ProposeResponse answer && answer.result().isAccepted()) {
+      awaited.put(answer.to(), answer.result().first().index() + answer.count() - 1);
+    } else if (message instanceof ReadIndexResponse answer) {
+      awaited.merge(answer.to(), answer.index(), Math::max);
+    }
+    Long index = awaited.isEmpty() ? null : awaited.get(message.to());
+    if (index != null && commitOf(message) >= index) {
+      awaited.remove(message.to());
+    }
+    return index != null;
   }
 
   /** The commit index that the receiver learns from this message; -1 if none. */

@@ -46,10 +46,8 @@ import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * One group on its loop: runs its iterations, and calls its {@linkplain GroupPart parts} in them.
@@ -85,7 +83,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final LeaderPlacement placement;
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
-  private final GroupPart[] parts;
+  private final PartTable parts;
   private final TaskQueue messages = new TaskQueue();
   private final RequestInbox requests;
   private final Consumer<Request<?>> requestHandler;
@@ -140,32 +138,30 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.leaderTerm = new LeaderTerm(this, context.listener);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
-        Stream.of(
-                new GroupFounding(context, peers, core, health.id()),
-                retries,
-                repair,
-                snapshots.trimmer(),
-                install,
-                snapshots.checkpoints(),
-                snapshots.supply(),
-                snapshots,
-                sleep,
-                firstElection,
-                self,
-                events,
-                new PeerUpdates(peers),
-                clients,
-                new FounderQueries(context, peers, core),
-                new NewGroupCheck(context, peers, core, health.id()),
-                replacement,
-                pin,
-                new WaitReport(context, this, core, gate.warnings()),
-                placement,
-                new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
-                new ParkedReads(context, this, core, applier),
-                leaderTerm)
-            .filter(Objects::nonNull)
-            .toArray(GroupPart[]::new);
+        new PartTable(
+            new GroupFounding(context, peers, core, health.id()),
+            retries,
+            repair,
+            snapshots.trimmer(),
+            install,
+            snapshots.checkpoints(),
+            snapshots.supply(),
+            snapshots,
+            sleep,
+            firstElection,
+            self,
+            events,
+            new PeerUpdates(peers),
+            clients,
+            new FounderQueries(context, peers, core),
+            new NewGroupCheck(context, peers, core, health.id()),
+            replacement,
+            pin,
+            new WaitReport(context, this, core, gate.warnings()),
+            placement,
+            new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
+            new ParkedReads(context, this, core, applier),
+            leaderTerm);
     this.requestHandler = this::onRequest;
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
@@ -349,13 +345,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       onOtherFounding(message);
       return;
     }
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.intercept) {
       if (part.intercept(message)) {
         return;
       }
     }
     core.step(message);
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.onMessage) {
       part.onMessage(message);
     }
   }
@@ -428,7 +424,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   private long partsDueTick() {
     long due = GroupPart.NEVER;
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.dueTick) {
       due = Math.min(due, part.dueTick());
     }
     return due == GroupPart.EACH_TICK ? host.ticksBefore() + 1 : due;
@@ -455,7 +451,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     catchUp();
     core.collect();
     if (!isOut()) {
-      for (GroupPart part : parts) {
+      for (GroupPart part : parts.beforeInputs) {
         part.beforeInputs();
       }
     }
@@ -469,7 +465,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     if (isOut()) {
       return 0;
     }
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.beforeTick) {
       part.beforeTick();
     }
     passTime();
@@ -488,7 +484,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     boolean isDropped = !messages.isEmpty() && clock.maybeDropTick();
     if (!isDropped && (clock.isDue() || partsDueTick() <= host.ticks())) {
       clock.tellAll();
-      for (GroupPart part : parts) {
+      for (GroupPart part : parts.all) {
         part.onTick(host.ticks());
       }
     }
@@ -512,11 +508,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       leaderTerm.onCommitted(status.last(), now.committed());
     }
     if (isStatusDue) {
-      for (GroupPart part : parts) {
+      for (GroupPart part : parts.onStatus) {
         part.onStatus(status.last());
       }
     }
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.afterIteration) {
       part.afterIteration();
     }
     clients.tellEndings();
@@ -525,7 +521,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   @Override
   public void send(Message message) {
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.takeOutgoing) {
       if (part.takeOutgoing(message)) {
         return;
       }
@@ -537,7 +533,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   public void onSoftState(SoftState state) {
     SoftState before = soft;
     soft = state;
-    for (GroupPart part : parts) {
+    for (GroupPart part : parts.all) {
       part.onSoftState(before, state);
     }
     context.listener.onSoftState(id(), core.status().hardState().term(), state);
@@ -568,8 +564,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     host.delays().stop(health);
     messages.run(Integer.MAX_VALUE);
     requests.drain(requestHandler, Integer.MAX_VALUE);
-    for (int i = parts.length - 1; i >= 0; i--) {
-      parts[i].stop();
+    for (int i = parts.all.length - 1; i >= 0; i--) {
+      parts.all[i].stop();
     }
     Refusal refusal = new Refusal(Refusal.Reason.STOPPED, 0);
     applies().add(Task.of(() -> applier.stop(refusal)));

@@ -46,7 +46,9 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   private final Mailbox messages = new Mailbox();
 
   /** Which groups have new requests. */
-  private final Mailbox signals = new Mailbox();
+  private final Mailbox signals;
+
+  private final boolean isFirstLoop;
 
   private final OpenFutures openFutures = new OpenFutures();
   private final Delays delays;
@@ -86,6 +88,8 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     this.name = name;
     this.tickNanos = context.options.tick().toNanos();
     this.completions = completions;
+    this.isFirstLoop = completions.equals(context.control);
+    this.signals = isFirstLoop ? context.signals : new Mailbox();
     this.log = log;
     this.peers = peers;
     this.balancer = balancer;
@@ -359,7 +363,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
       log.lookForRoom();
       tellGroups(group -> group.snapshots().makeRoom());
     }
-    boolean isFirstLoop = completions.equals(context.control);
+
     if (isFirstLoop
         && context.directory.isWaiting()
         && ticks % Math.max(1, context.options.electionTicks() / 4) == 0) {
@@ -408,7 +412,11 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     active = inTurn;
     inTurn = these;
     begin(these);
-    finish(these);
+    if (isFirstLoop) {
+      finishTogether(these);
+    } else {
+      finish(these);
+    }
     openFutures.dropFinished();
     context.metrics.groupTurns.add(these.size());
     these.clear();
@@ -443,6 +451,18 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     if (sent > 0) {
       context.transport.flush();
       context.metrics.messagesSent.add(sent);
+    }
+  }
+
+  /** The work of all groups reaches the log and the apply worker as one batch each. */
+  private void finishTogether(List<GroupLoop<?>> now) {
+    context.writes.holdWakeUps();
+    context.applies.holdWakeUps();
+    try {
+      finish(now);
+    } finally {
+      context.writes.releaseWakeUps();
+      context.applies.releaseWakeUps();
     }
   }
 

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.PeerViolation;
@@ -54,7 +55,10 @@ final class ReadyWork<R> implements LogWrite.Listener {
   private final GroupApplier<R> applier;
   private final SnapshotInstall install;
   private final ColdReads coldReads;
-  private final CommitNotices notices = new CommitNotices();
+  private final CommitNotices notices;
+
+  /** Commands have gone to the state machine, and it has reported nothing since. */
+  private boolean isApplying;
 
   /** The latest Ready that went to the log worker, and the latest that is durable. */
   private long handedOver;
@@ -77,6 +81,7 @@ final class ReadyWork<R> implements LogWrite.Listener {
     this.core = parts.core();
     this.peers = peers;
     this.listener = listener;
+    this.notices = new CommitNotices(listener::send);
     this.install = install;
     this.clients = clients;
     this.snapshots = parts.snapshots();
@@ -92,19 +97,23 @@ final class ReadyWork<R> implements LogWrite.Listener {
    */
   int sendEarly(Ready ready) {
     if (ready == null) {
-      return send(notices.exchange(List.of(), false));
+      return maybeReleaseNotices();
     }
     peers.ownRun().beforeSending(ready);
     if (ready.membership() != null) {
       peers.onMembership(group.id(), ready.membership());
     }
-    // With a thread of its own, the state machine answers too late for the next iteration.
-    boolean answersNow = context.options.applyOnLoop() && !ready.committed().isEmpty();
-    int sent = send(notices.exchange(ready.messages(), answersNow));
-    if (!notices.isEmpty()) {
-      group.touch();
+    List<Entry> committed = ready.committed();
+    if (!committed.isEmpty()) {
+      isApplying = committed.get(committed.size() - 1).type() == EntryType.NORMAL;
     }
+    isApplying &= ready.softState() == null;
+    int sent = notices.send(ready.messages(), isApplying) + maybeReleaseNotices();
     return promisesNothing(ready) ? sent + send(ready.messagesAfterPersist()) : sent;
+  }
+
+  private int maybeReleaseNotices() {
+    return isApplying && !group.health().isClosing() ? 0 : notices.release();
   }
 
   private int send(List<Message> messages) {
@@ -133,6 +142,7 @@ final class ReadyWork<R> implements LogWrite.Listener {
 
   /** The state machine has applied everything up to here. */
   void onApplied(long index) {
+    isApplying = false;
     core.onApplied(index);
     snapshots.onApplied(index);
   }

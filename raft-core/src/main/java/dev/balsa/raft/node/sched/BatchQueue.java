@@ -26,6 +26,11 @@ public class BatchQueue<T extends BatchQueue.Item<T>> {
 
   private volatile Runnable wakeUp = () -> {};
 
+  /** Not volatile: a thread only looks for itself here. */
+  private @Nullable Thread holder;
+
+  private volatile boolean isWakeUpOwed;
+
   public final void onWork(Runnable wakeUp) {
     this.wakeUp = wakeUp;
   }
@@ -36,7 +41,31 @@ public class BatchQueue<T extends BatchQueue.Item<T>> {
       before = latest.get();
       item.next = before;
     } while (!latest.compareAndSet(before, item));
-    if (before == null) {
+    if (before == null || isWakeUpOwed) {
+      wake();
+    }
+  }
+
+  private void wake() {
+    if (Thread.currentThread().equals(holder)) {
+      isWakeUpOwed = true;
+    } else {
+      wakeUp.run();
+    }
+  }
+
+  /**
+   * Until {@link #releaseWakeUps}, what this thread adds wakes no consumer, which would otherwise
+   * start on the first item alone. Another thread's item still does. For one thread at a time.
+   */
+  public final void holdWakeUps() {
+    holder = Thread.currentThread();
+  }
+
+  public final void releaseWakeUps() {
+    holder = null;
+    if (isWakeUpOwed) {
+      isWakeUpOwed = false;
       wakeUp.run();
     }
   }
