@@ -96,7 +96,11 @@ final class Launch {
     if (asked != null) {
       asked.cancelWhen(host::isClosing);
     }
-    HostThreads threads = HostThreads.start(host, "balsa-" + MemberId.text(self), loop);
+    String name = "balsa-" + MemberId.text(self);
+    HostThreads threads =
+        loop == null
+            ? HostThreads.startSharing(host, name, transport)
+            : HostThreads.start(host, name, loop);
     try {
       host.start();
       return threads;

@@ -166,10 +166,10 @@ public final class RaftNodeBuilder<R> {
   }
 
   /**
-   * Where the node's loop is turned, in place of a thread of its own: an executor with one thread
-   * that is not shut down before the node is closed. Best the event loop of the transport, and of
-   * the clients as well where there are few cores: then requests and messages cost no hand-over
-   * between threads. What else runs there must not block.
+   * Where the node's loop is turned, in place of the thread that it shares with the transport by
+   * default: an executor with one thread that is not shut down before the node is closed. Best the
+   * event loop of the transport, and of the clients as well where there are few cores: then
+   * requests and messages cost no hand-over between threads. What else runs there must not block.
    */
   public RaftNodeBuilder<R> loop(ScheduledExecutorService loop) {
     launch.loop = loop;

@@ -8,6 +8,8 @@ import dev.balsa.raft.model.MemberId;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Carries messages between members: unreliable, like the network under it. Messages to one peer
@@ -109,6 +111,18 @@ public interface Transport extends AutoCloseable {
    */
   default boolean isOnlyThread() {
     return false;
+  }
+
+  /**
+   * Offers the thread that will carry this transport's messages to a host's loop, which saves two
+   * thread switches for each message. Called at most once, before {@link #start}. The executor has
+   * one thread, which is no daemon. It outlives {@link #close}: the caller shuts it down.
+   *
+   * @param name the name for the thread
+   * @return empty, by default, if the loop is to have a thread of its own
+   */
+  default Optional<ScheduledExecutorService> shareThread(String name) {
+    return Optional.empty();
   }
 
   /**

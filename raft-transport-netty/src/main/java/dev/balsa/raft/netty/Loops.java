@@ -5,6 +5,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocalThread;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -22,6 +23,19 @@ record Loops(EventLoopGroup group, boolean isOwn) {
     return options.eventLoops != null
         ? new Loops(options.eventLoops, false)
         : new Loops(new NioEventLoopGroup(options.eventLoopThreads, threads), true);
+  }
+
+  /** One event loop, whose thread is no daemon. */
+  @SuppressWarnings("deprecation")
+  static EventLoop single(String name) {
+    ThreadFactory threads =
+        task -> {
+          // Netty's buffer caches need this kind of thread.
+          Thread thread = new FastThreadLocalThread(task, name);
+          thread.setDaemon(false);
+          return thread;
+        };
+    return new NioEventLoopGroup(1, threads).next();
   }
 
   /** A loop that the calling thread can wait for. */

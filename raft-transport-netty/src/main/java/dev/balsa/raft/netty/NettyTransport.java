@@ -28,8 +28,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -45,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> Every method may be called by any thread, and none but {@link #start}, {@link
  * #ask} and {@link #close} blocks. The listener is called by the event loop (one thread by
  * default), straight from the socket; snapshots are read and written by a few threads of their own.
- * All are daemons.
+ * All are daemons, except an event loop that is {@linkplain #shareThread shared} with the host.
  *
  * <p><b>Trust.</b> The port believes nobody: frames have a limit before anything is allocated,
  * nothing is delivered before the handshake, and bytes that make no sense close their connection
@@ -111,8 +113,15 @@ public final class NettyTransport implements Transport {
   private volatile boolean closed;
   private boolean started;
 
+  /** The event loop of the connections, if it belongs to the host. */
+  private EventLoop shared;
+
   // Each is null until start has got that far.
   private volatile Loops loops;
+
+  /** Those that listen. A host that is stuck on a shared loop must still release its port. */
+  private Loops acceptors;
+
   private ChannelGroup channels;
   private ThreadPoolExecutor files;
   private ThreadPoolExecutor names;
@@ -244,11 +253,11 @@ public final class NettyTransport implements Transport {
   private void listen(LogIdentity self, Listener listener) throws IOException {
     // Without the lock: the event loop that binds may be adding a peer.
     Wiring parts = wire(self, listener);
-    EventLoop acceptor = loops.otherThanCurrent();
+    EventLoop acceptor = acceptors.otherThanCurrent();
     ChannelTypes types =
         options.hasUnixSockets
             ? ChannelTypes.UNIX
-            : loops.isOwn() ? ChannelTypes.NIO : ChannelTypes.of(acceptor);
+            : acceptors.isOwn() ? ChannelTypes.NIO : ChannelTypes.of(acceptor);
     if (options.sockets == null) {
       options.sockets = types.client();
     }
@@ -272,7 +281,8 @@ public final class NettyTransport implements Transport {
 
   private Wiring wire(LogIdentity self, Listener listener) {
     String name = "balsa-transport-" + MemberId.text(self.member().id());
-    loops = Loops.of(options, threads.named(name));
+    acceptors = Loops.of(options, threads.named(name));
+    loops = shared == null ? acceptors : new Loops(shared, false);
     files = threads.pool(options.snapshotThreads, name + "-snapshots");
     // A transfer could not even end without them, and later the system may have none to give.
     files.prestartAllCoreThreads();
@@ -448,6 +458,20 @@ public final class NettyTransport implements Transport {
   public boolean isReachable(long id) {
     PeerLink link = links.get(id);
     return link != null && link.isOpen();
+  }
+
+  /** Shares its event loop, unless the options name other event loops or ask for several. */
+  @Override
+  public synchronized Optional<ScheduledExecutorService> shareThread(String name) {
+    if (started
+        || closed
+        || shared != null
+        || options.eventLoops != null
+        || options.eventLoopThreads > 1) {
+      return Optional.empty();
+    }
+    shared = Loops.single(name);
+    return Optional.of(shared);
   }
 
   @Override
@@ -628,7 +652,7 @@ public final class NettyTransport implements Transport {
     }
     try {
       if (loops != null) {
-        loops.shutDown(CLOSE_SECONDS);
+        acceptors.shutDown(CLOSE_SECONDS);
         if (mayWait) {
           loops.awaitEnd(deadline);
         }

@@ -143,10 +143,18 @@ public final class HostShutdown implements LoopEnding.Listener {
 
   private void onWorkerAtRest() {
     atWork--;
-    if (atWork == 0) {
-      closeTransport();
-      log.stop(() -> context.control.add(Task.of(this::onLogClosed)));
+    if (atWork == 0 && context.transport.isOnlyThread()) {
+      // On its own thread the transport could not wait for its snapshot transfers, which use the
+      // log.
+      context.fetches.add(Task.of(this::closeTransportAndLog));
+    } else if (atWork == 0) {
+      closeTransportAndLog();
     }
+  }
+
+  private void closeTransportAndLog() {
+    closeTransport();
+    log.stop(() -> context.control.add(Task.of(this::onLogClosed)));
   }
 
   private void closeTransport() {

@@ -9,7 +9,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Turns an agent on somebody else's thread, one turn a task. Where that is the event loop on which
@@ -17,12 +17,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * the loop reads at a time makes one turn.
  */
 final class ExecutorRunner implements Runner {
+  private static final int IDLE = 0;
+  private static final int RUNNING = 1;
+
+  /** Work has arrived that the agent has not looked for. */
+  private static final int WOKEN = 2;
+
   private final Agent agent;
   private final NanoClock clock;
   private final ScheduledExecutorService executor;
 
-  /** Whether a turn is on its way that has not begun. */
-  private final AtomicBoolean isTurnDue = new AtomicBoolean();
+  private final boolean ownsExecutor;
+  private final Runnable turn = this::turn;
+
+  /** A turn is queued or running unless this is {@link #IDLE}. */
+  private final AtomicInteger state = new AtomicInteger(IDLE);
 
   private volatile boolean isStopped;
 
@@ -36,6 +45,12 @@ final class ExecutorRunner implements Runner {
 
   /** The executor has one thread, and outlives the agent. */
   ExecutorRunner(Agent agent, NanoClock clock, ScheduledExecutorService executor) {
+    this(agent, clock, executor, false);
+  }
+
+  ExecutorRunner(
+      Agent agent, NanoClock clock, ScheduledExecutorService executor, boolean ownsExecutor) {
+    this.ownsExecutor = ownsExecutor;
     this.activity = new Activity(agent);
     this.agent = agent;
     this.clock = clock;
@@ -46,13 +61,16 @@ final class ExecutorRunner implements Runner {
   @Override
   public void start() {
     // Not by wake(): an executor that is shut down already fails the start.
-    isTurnDue.set(true);
-    executor.execute(this::turn);
+    state.set(WOKEN);
+    executor.execute(turn);
   }
 
   @Override
   public void stop() {
     isStopped = true;
+    if (ownsExecutor) {
+      executor.shutdown();
+    }
   }
 
   @Override
@@ -62,7 +80,7 @@ final class ExecutorRunner implements Runner {
 
   @Override
   public boolean isAbandoned() {
-    return wasRejected || executor.isShutdown();
+    return (wasRejected || executor.isShutdown()) && !isStopped;
   }
 
   @Override
@@ -73,7 +91,11 @@ final class ExecutorRunner implements Runner {
   @Override
   public void awaitEnd() {
     try {
-      executor.submit(() -> {}).get(END_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+      if (ownsExecutor && activity.thread() != null) {
+        activity.thread().join(END_WAIT_MILLIS);
+      } else {
+        executor.submit(() -> {}).get(END_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+      }
     } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
       // It has ended, or is busy with other work; either way the agent is not run again.
     } catch (InterruptedException e) {
@@ -82,9 +104,9 @@ final class ExecutorRunner implements Runner {
   }
 
   private void wake() {
-    if (!isStopped && !isTurnDue.get() && isTurnDue.compareAndSet(false, true)) {
+    if (!isStopped && state.get() != WOKEN && state.getAndSet(WOKEN) == IDLE) {
       try {
-        executor.execute(this::turn);
+        executor.execute(turn);
       } catch (RejectedExecutionException e) {
         wasRejected = true;
       }
@@ -93,17 +115,32 @@ final class ExecutorRunner implements Runner {
 
   private void turn() {
     // Before the agent looks for work: what comes later than its look needs another turn.
-    isTurnDue.set(false);
+    state.set(RUNNING);
     if (activity.thread() == null) {
       activity.pinTo(Thread.currentThread());
     }
     if (isStopped) {
       cancelAlarm();
-    } else if (activity.doWork() > 0) {
-      // There may be more. Others get their turn first: they may bring it, or send what was made.
-      wake();
-    } else {
+    } else if (isDrained() && state.compareAndSet(RUNNING, IDLE)) {
       setAlarm();
+    } else {
+      yieldToIo();
+    }
+  }
+
+  private boolean isDrained() {
+    return activity.doWork() == 0 || (state.get() == RUNNING && activity.doWork() == 0);
+  }
+
+  /**
+   * Not by {@code execute}: Netty runs a chain of such tasks for up to a second without reading its
+   * sockets.
+   */
+  private void yieldToIo() {
+    try {
+      executor.schedule(turn, 0, TimeUnit.NANOSECONDS);
+    } catch (RejectedExecutionException e) {
+      wasRejected = true;
     }
   }
 
@@ -125,7 +162,7 @@ final class ExecutorRunner implements Runner {
 
   private void onAlarm() {
     alarm = null;
-    turn();
+    wake();
   }
 
   private void cancelAlarm() {

@@ -5,6 +5,7 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.spi.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,13 +66,18 @@ public final class HostThreads implements AutoCloseable {
    *     a message costs no hand-over between threads; null for a thread of its own
    */
   public static HostThreads start(RaftHost host, String name, ScheduledExecutorService loop) {
+    return start(host, name, loop, false);
+  }
+
+  private static HostThreads start(
+      RaftHost host, String name, ScheduledExecutorService loop, boolean ownsLoop) {
     Watchdog watchdog = new Watchdog(host, name + "-watchdog");
     List<Runner> runners = new ArrayList<>();
     for (Agent agent : host.agents()) {
       boolean isOnLoop = loop != null && runners.isEmpty();
       runners.add(
           isOnLoop
-              ? new ExecutorRunner(agent, clock(), loop)
+              ? new ExecutorRunner(agent, clock(), loop, ownsLoop)
               : new AgentRunner(agent, clock(), name + "-" + agent.name()));
     }
     HostThreads threads = new HostThreads(host, name, List.copyOf(runners), watchdog);
@@ -85,6 +91,20 @@ public final class HostThreads implements AutoCloseable {
       throw e;
     }
     return threads;
+  }
+
+  /**
+   * Starts the threads as the builders do by default. The loop runs on the {@linkplain
+   * Transport#shareThread transport's thread}, if that offers one and the options have one loop and
+   * no {@code logOnLoop}.
+   *
+   * @param name what the threads' names begin with
+   * @param transport the host's, not yet started
+   */
+  public static HostThreads startSharing(RaftHost host, String name, Transport transport) {
+    boolean mayShare = host.options().loops() == 1 && !host.options().logOnLoop();
+    return start(
+        host, name, mayShare ? transport.shareThread(name + "-loop").orElse(null) : null, true);
   }
 
   private void stop() {
