@@ -598,8 +598,8 @@ public final class NettyTransport implements Transport {
 
   /**
    * Closes the port and every connection; snapshots that are being fetched end with a failure. On
-   * return no thread of the transport runs, unless called by one of them. Waits at most 5 s, and
-   * logs a thread that is still running then.
+   * return no thread of the transport runs, other than a shared one, unless called by one of them.
+   * Waits at most 5 s, and logs a thread that is still running then.
    */
   @Override
   public void close() {

@@ -41,17 +41,6 @@ public final class ApplyWorker extends WorkerAgent {
   @Override
   public int work() {
     int count = take();
-    // Callbacks often propose again. The loop gets those requests as one batch.
-    context.signals.holdWakeUps();
-    try {
-      runWaiting();
-    } finally {
-      context.signals.releaseWakeUps();
-    }
-    return count;
-  }
-
-  private void runWaiting() {
     while (!isLent && !waiting.isEmpty()) {
       Task task = waiting.poll();
       if (context.options.applyOnLoop() && task.mayTakeLong()) {
@@ -63,6 +52,7 @@ public final class ApplyWorker extends WorkerAgent {
     if (!isLent) {
       report();
     }
+    return count;
   }
 
   /** Empties the mailbox, also while nothing may be done: who finds it empty wakes this worker. */

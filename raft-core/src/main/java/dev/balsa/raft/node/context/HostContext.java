@@ -62,9 +62,6 @@ public final class HostContext {
   /** For the first loop: tasks that concern the whole host. Never refused, never dropped. */
   public final Mailbox control = new Mailbox();
 
-  /** For the first loop: which of its groups have new requests. */
-  public final Mailbox signals = new Mailbox();
-
   public final Mailbox writes = new Mailbox();
 
   /** For apply tasks of the whole host. Those of a group go to {@link GroupHealth#applies}. */

@@ -46,7 +46,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   private final Mailbox messages = new Mailbox();
 
   /** Which groups have new requests. */
-  private final Mailbox signals;
+  private final Mailbox signals = new Mailbox();
 
   private final boolean isFirstLoop;
 
@@ -89,7 +89,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     this.tickNanos = context.options.tick().toNanos();
     this.completions = completions;
     this.isFirstLoop = completions.equals(context.control);
-    this.signals = isFirstLoop ? context.signals : new Mailbox();
+
     this.log = log;
     this.peers = peers;
     this.balancer = balancer;

@@ -96,13 +96,15 @@ public final class HostThreads implements AutoCloseable {
   /**
    * Starts the threads as the builders do by default. The loop runs on the {@linkplain
    * Transport#shareThread transport's thread}, if that offers one and the options have one loop and
-   * no {@code logOnLoop}.
+   * neither {@code logOnLoop} nor {@code applyOnLoop}.
    *
    * @param name what the threads' names begin with
    * @param transport the host's, not yet started
    */
   public static HostThreads startSharing(RaftHost host, String name, Transport transport) {
-    boolean mayShare = host.options().loops() == 1 && !host.options().logOnLoop();
+    NodeOptions options = host.options();
+    // A stuck disk or state machine must not stop the transport too.
+    boolean mayShare = options.loops() == 1 && !options.logOnLoop() && !options.applyOnLoop();
     return start(
         host, name, mayShare ? transport.shareThread(name + "-loop").orElse(null) : null, true);
   }
