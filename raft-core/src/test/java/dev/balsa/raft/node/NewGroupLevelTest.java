@@ -240,4 +240,15 @@ class NewGroupLevelTest {
     cluster.start(1);
     assertThat(start(2, 1, 3, 4).featureLevel()).isEqualTo(1);
   }
+
+  @Test
+  void aFounderThatStillAnswersCanBeRemovedWhileTheLevelIsPending() {
+    cluster.crash(5);
+    assertThat(start(1, 1, 2, 3, 4, 5).isLevelPending()).isTrue();
+    long answering = leader(1).self().id() == 1 ? 2 : 1;
+    RaftNode<Integer> leader = leader(1);
+    await(leader.changeMembership(MembershipChange.none().remove(answering).remove(5)));
+    assertThat(settled(1).featureLevel()).isEqualTo(NEWEST);
+    assertThat(leader.state()).isEqualTo(NodeState.RUNNING);
+  }
 }

@@ -14,6 +14,7 @@ import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,7 +117,7 @@ public final class FoundingLevel implements GroupPart {
    * acknowledgement.
    */
   private boolean awaitsNotice(Status status) {
-    return status.progress().stream()
+    return members(status)
         .anyMatch(
             peer ->
                 peer.match() == 0
@@ -127,13 +128,18 @@ public final class FoundingLevel implements GroupPart {
   /** A handshake arrives before the notice that may name a lower level than it does. */
   private boolean haveReported(Status status) {
     return status.membership().binds(status.self()) // until then the first binding sets the level
-        && status.progress().stream()
+        && members(status)
             .allMatch(
                 peer ->
                     levelInUse(peer.id()) != LevelsInUse.NONE
                         || (peer.active()
                             && status.membership().member(peer.id()).memberId().incarnation()
                                 != 0));
+  }
+
+  /** A leader also tracks, for a while, the peers that it has removed. */
+  private static Stream<Status.PeerProgress> members(Status status) {
+    return status.progress().stream().filter(peer -> status.membership().contains(peer.id()));
   }
 
   private void recordLevel(Membership membership) {
