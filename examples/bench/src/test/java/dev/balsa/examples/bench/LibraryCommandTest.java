@@ -81,7 +81,7 @@ class LibraryCommandTest {
             "--groups=3",
             "--sessions=2",
             "--outstanding=4",
-            "--seconds=0.5",
+            "--seconds=2",
             "--warm-up=0",
             "--jit-warm-up=1",
             "--rounds=1");
@@ -89,7 +89,7 @@ class LibraryCommandTest {
     assertThat(status).as(err.toString()).isZero();
     for (String mode : new String[] {"groups", "sessions", "follower", "reads", "fdatasync"}) {
       assertThat(out.toString())
-          .containsPattern("ops/s, 4 outstanding +[0-9.]+ +" + mode + " / balsa");
+          .containsPattern("ops/s, 4 outstanding +[0-9.]+x +" + mode + " / balsa");
     }
     assertThat(out.toString()).containsPattern("cpu us/op, 4 outstanding +[1-9].* groups");
     assertThat(directory).isEmptyDirectory();
