@@ -35,7 +35,9 @@ record Loops(EventLoopGroup group, boolean isOwn) {
           thread.setDaemon(false);
           return thread;
         };
-    return new NioEventLoopGroup(1, threads).next();
+    // Through the interface, because the class's next() has another return type in Netty 4.1.
+    EventLoopGroup group = new NioEventLoopGroup(1, threads);
+    return group.next();
   }
 
   /** A loop that the calling thread can wait for. */

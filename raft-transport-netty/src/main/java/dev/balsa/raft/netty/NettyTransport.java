@@ -470,7 +470,11 @@ public final class NettyTransport implements Transport {
         || options.eventLoopThreads > 1) {
       return Optional.empty();
     }
-    shared = Loops.single(name);
+    try {
+      shared = Loops.single(name);
+    } catch (LinkageError e) {
+      return Optional.empty(); // start fails in the same way, and names the mixed Netty versions
+    }
     return Optional.of(shared);
   }
 
