@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,7 +20,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LimitsAttempt<R> implements Call.Attempt<R> {
   /** More than one read is needed only while a configuration is uncommitted. */
-  private static final int MAX_READS = 3;
+  private static final int MAX_READS = 250;
+
+  private static final Duration PAUSE = Duration.ofMillis(20);
 
   private final SessionLimits limits;
 
@@ -49,6 +52,8 @@ final class LimitsAttempt<R> implements Call.Attempt<R> {
                   status.leader(),
                   "change the limits after the membership change has committed")));
     }
-    return node.readIndex().thenCompose(index -> make(node, reads + 1));
+    CompletableFuture<Long> read =
+        reads == 0 ? node.readIndex() : node.after(PAUSE).thenCompose(none -> node.readIndex());
+    return read.thenCompose(index -> make(node, reads + 1));
   }
 }

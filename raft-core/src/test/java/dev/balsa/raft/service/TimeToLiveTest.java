@@ -3,7 +3,9 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
@@ -315,5 +317,31 @@ class TimeToLiveTest {
     deliverDelayed();
     group.assertRejected(repeat, Reason.SESSION_EXPIRED, "timeToLive (4000 ms)");
     group.assertTotal(1);
+  }
+
+  @Test
+  void limitsWaitForAnUncommittedConfiguration() {
+    start(2, false);
+    group.network.intercept(
+        (message, delivery) -> {
+          if (!(message instanceof AppendEntries)) {
+            delivery.run();
+          }
+        });
+    var change =
+        group
+            .nodes
+            .get(group.leader())
+            .changeMembership(MembershipChange.none().setPriority(group.leader(), 1));
+    run(0.3);
+    assertThat(Operation.hasLevelTwo(group.nodes.get(group.leader()).status())).isFalse();
+    CompletableFuture<?> limits = leader.changeLimits(SessionLimits.DEFAULT);
+    run(0.5);
+    assertThat(limits).isNotDone();
+
+    group.network.intercept((message, delivery) -> delivery.run());
+    group.await(change);
+    run(0.5);
+    assertThat(limits).isCompleted();
   }
 }
