@@ -56,7 +56,8 @@ public final class LeaderWatch {
 
   /** Whether there has been no leader for longer than any election takes. */
   public boolean isLost() {
-    return looksWithout >= MAX_LOOKS;
+    // A leader may have been elected since the last check, and have served this very client.
+    return looksWithout >= MAX_LOOKS && !hasLeader.getAsBoolean();
   }
 
   /** How many streams it would end. */
