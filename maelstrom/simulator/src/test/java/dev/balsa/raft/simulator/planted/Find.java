@@ -12,7 +12,7 @@ import java.util.Locale;
  * @param story what the broken code does
  * @param broken the promise that was seen to be broken; {@link #NOTHING} if none was
  * @param profile in which profile of {@code simulate}
- * @param seeds how many were run, the last one included
+ * @param seeds the last seed, counted from the first seed of a search, which is 1
  * @param cpuSeconds what they took, the start of the JVM included
  */
 record Find(String id, String story, String broken, String profile, long seeds, long cpuSeconds) {
@@ -40,7 +40,7 @@ record Find(String id, String story, String broken, String profile, long seeds, 
 
   /** What came of a search that went on where another had found nothing. */
   Find after(Find first) {
-    return new Find(id, story, broken, profile, first.seeds + seeds, first.cpuSeconds + cpuSeconds);
+    return new Find(id, story, broken, profile, seeds, first.cpuSeconds + cpuSeconds);
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -26,6 +27,9 @@ final class Hunt {
   private static final long FIRST_SEED = 1_000_000;
 
   private static final long SEEDS = 1_000_000;
+
+  /** A change to the library alters what a seed does, but the next ones often find the bug too. */
+  private static final long REPLAYED_SEEDS = 6;
 
   /** A run that says nothing for so long hangs: it speaks every ten seconds. */
   private static final Duration LONGEST_SILENCE = Duration.ofSeconds(60);
@@ -75,16 +79,28 @@ final class Hunt {
   /**
    * Runs seeds until a promise is broken, or so much CPU time is spent.
    *
-   * @param needsSwarm whether to skip the turns, because none found this change before
+   * @param recorded where it was found before. The search begins there
    * @throws IllegalStateException if the change does not compile
    */
-  Find run(Duration cpuAtMost, boolean needsSwarm) throws IOException, InterruptedException {
+  Find run(Duration cpuAtMost, Optional<Find> recorded) throws IOException, InterruptedException {
     // The compiler's file manager is shared.
     synchronized (PlantedRun.class) {
       if (!PlantedRun.compile(change, directory)) {
         throw new IllegalStateException(change + ": does not compile");
       }
     }
+    if (recorded.isEmpty()) {
+      return search(cpuAtMost, false);
+    }
+    String profile = recorded.get().profile();
+    Find replay = run(profile, FIRST_SEED + recorded.get().seeds() - 1, REPLAYED_SEEDS, cpuAtMost);
+    return replay.isCaught()
+        ? replay
+        : search(cpuAtMost, profile.equals(Profile.SWARM.name())).after(replay);
+  }
+
+  private Find search(Duration cpuAtMost, boolean needsSwarm)
+      throws IOException, InterruptedException {
     String area = change.id().split("-", 2)[0];
     if (FOCUSED.containsKey(area)) {
       return run(FOCUSED.get(area), SEEDS, cpuAtMost);
@@ -102,9 +118,14 @@ final class Hunt {
 
   private Find run(String profile, long seeds, Duration cpuAtMost)
       throws IOException, InterruptedException {
+    return run(profile, FIRST_SEED, seeds, cpuAtMost);
+  }
+
+  private Find run(String profile, long first, long seeds, Duration cpuAtMost)
+      throws IOException, InterruptedException {
     Path output = directory.resolve("output.txt");
     Process process =
-        new ProcessBuilder(command(profile, seeds))
+        new ProcessBuilder(command(profile, first, seeds))
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
@@ -120,7 +141,7 @@ final class Hunt {
     }
   }
 
-  private List<String> command(String profile, long seeds) {
+  private List<String> command(String profile, long first, long seeds) {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         // A turn for each profile, or a focused search, is over before the better compiler would
@@ -134,7 +155,7 @@ final class Hunt {
         // The few stories that last longer would use up the time of all others.
         "--duration="
             + (FOCUSED.containsValue(profile) ? Profile.named(profile).duration().toSeconds() : 60),
-        "--first-seed=" + FIRST_SEED,
+        "--first-seed=" + first,
         "--seeds=" + seeds);
   }
 
@@ -167,6 +188,10 @@ final class Hunt {
     long reached = FIRST_SEED - 1;
     for (Matcher seeds = REACHED.matcher(output); seeds.find(); ) {
       reached = Long.parseLong(seeds.group(1));
+    }
+    // Otherwise a wrong profile name in the page would count as a find.
+    if (!process.isAlive() && process.exitValue() == 2) {
+      throw new IllegalStateException(change + ": " + output);
     }
     if (!process.isAlive() && process.exitValue() != 0) {
       return find("the simulator itself fails", "", reached + 1, spent);

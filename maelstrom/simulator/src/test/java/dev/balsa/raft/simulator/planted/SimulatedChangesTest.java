@@ -117,9 +117,9 @@ class SimulatedChangesTest {
 
   private Find hunt(PlantedChange change, Duration cpuAtMost, Finds finds) throws Exception {
     Path own = Files.createTempDirectory(directory, change.id());
-    boolean needsSwarm =
-        recorded(change).filter(find -> find.profile().equals("swarm")).isPresent();
-    Find find = new Hunt(change, own).run(cpuAtMost, needsSwarm);
+    Find find =
+        new Hunt(change, own)
+            .run(cpuAtMost, recorded(change).filter(known -> !known.profile().isEmpty()));
     synchronized (finds) {
       finds.put(find);
     }
