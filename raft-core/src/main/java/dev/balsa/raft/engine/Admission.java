@@ -191,6 +191,7 @@ final class Admission {
           HOST_HEARTBEAT,
           START_NOTICE,
           LOG_CHECK,
+          MEMBER_POLL,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->
@@ -238,6 +239,7 @@ final class Admission {
           HOST_HEARTBEAT,
           START_NOTICE,
           LOG_CHECK,
+          MEMBER_POLL,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

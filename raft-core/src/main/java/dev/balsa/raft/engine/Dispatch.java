@@ -54,6 +54,7 @@ interface Dispatch {
           HOST_HEARTBEAT,
           START_NOTICE,
           LOG_CHECK,
+          MEMBER_POLL,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

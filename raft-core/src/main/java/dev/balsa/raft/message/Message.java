@@ -27,7 +27,8 @@ public sealed interface Message
         RepairRequest,
         RepairResponse,
         StartNotice,
-        LogCheck {
+        LogCheck,
+        MemberPoll {
 
   /** Which kind this is. */
   MessageType type();

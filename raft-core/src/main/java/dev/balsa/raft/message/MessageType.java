@@ -24,5 +24,6 @@ public enum MessageType {
   REPAIR_RESPONSE,
   REPLACEMENT,
   START_NOTICE,
-  LOG_CHECK
+  LOG_CHECK,
+  MEMBER_POLL
 }

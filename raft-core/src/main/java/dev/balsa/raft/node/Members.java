@@ -4,6 +4,7 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.spi.Transport;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +69,16 @@ public final class Members {
       all = all.and(member.getKey(), member.getValue(), "");
     }
     return all;
+  }
+
+  /**
+   * A placeholder for the address that the host's other groups have for member {@code id}. A group
+   * that uses it needs no change when that member moves, and reaches the member only while another
+   * running group names it with a real address. Commit c2f0d16d and earlier cannot run such a
+   * group.
+   */
+  public static String sharedAddress(long id) {
+    return Addresses.SHARED + Long.toUnsignedString(id) + ")";
   }
 
   /** Nobody yet. */

@@ -252,6 +252,11 @@ public final class RaftHost implements AutoCloseable {
     return host.delete(id, true);
   }
 
+  /** Whether this is the host itself, or a peer to which its transport could send a message now. */
+  public boolean isReachable(long member) {
+    return member == self().id() || context.transport.isReachable(member);
+  }
+
   /** The node of one of the {@linkplain #runningGroups running groups}. */
   public Optional<RaftNode<?>> find(long id) {
     return Optional.ofNullable(host.groups().find(id))

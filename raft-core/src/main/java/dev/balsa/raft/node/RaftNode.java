@@ -376,6 +376,40 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * The version of the user's service that the group uses, as applied on this member. It starts at
+   * 1 and never falls. See {@code dev.balsa.raft.service.Versioned}.
+   */
+  public int applicationVersion() {
+    return loop.polls() == null ? 1 : loop.polls().control().version();
+  }
+
+  /**
+   * Raises the {@linkplain #applicationVersion application version}, from any member. Call it when
+   * all members run the new code and no rollback is planned: older code cannot run the group
+   * afterwards.
+   *
+   * <p>Refused with {@code INVALID_CHANGE}, naming the members, unless every voter and learner
+   * answers within an election timeout and supports the version. It needs a typed state machine and
+   * feature level 2. Otherwise it fails as {@link #propose} does. Safe to repeat; a version below
+   * the current one is refused.
+   */
+  public CompletableFuture<Void> raiseApplicationVersion(int version) {
+    HostFuture<Void> future = newFuture();
+    if (loop.polls() == null || version < applicationVersion()) {
+      String why =
+          loop.polls() == null
+              ? "application versions need a typed state machine"
+              : "the application version is "
+                  + applicationVersion()
+                  + " and cannot be lowered to "
+                  + version;
+      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
+    }
+    new VersionRaise(this, loop, loop.polls(), context.options, version, future).start();
+    return future;
+  }
+
+  /**
    * Ends a joint configuration that was to be left explicitly; fails as {@link #changeMembership}
    * does.
    *

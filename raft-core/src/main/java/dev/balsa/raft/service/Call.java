@@ -92,6 +92,29 @@ final class Call<R, T extends @Nullable Object> {
         });
   }
 
+  /**
+   * As {@code thenCompose}, but callbacks see the failure itself and not a {@link
+   * CompletionException}.
+   */
+  static <A, T extends @Nullable Object> CompletableFuture<T> compose(
+      CompletableFuture<A> first, Function<A, CompletableFuture<T>> next) {
+    if (first.isDone() && !first.isCompletedExceptionally()) {
+      return next.apply(first.join());
+    }
+    CompletableFuture<T> composed = first.thenCompose(next);
+    CompletableFuture<T> result = composed.newIncompleteFuture();
+    var unused =
+        composed.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                result.complete(value);
+              } else {
+                result.completeExceptionally(unwrapped(failure));
+              }
+            });
+    return result;
+  }
+
   private static Throwable unwrapped(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof CompletionException && cause != null ? cause : failure;

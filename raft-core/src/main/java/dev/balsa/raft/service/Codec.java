@@ -60,6 +60,15 @@ public interface Codec<T> {
   }
 
   /**
+   * The lowest {@linkplain Versioned application version} that can read this value. A derived codec
+   * returns the highest {@link Since} anywhere in the value; by default only the value's own type
+   * counts. Override it for generated classes, such as Protobuf messages.
+   */
+  default int requiredVersion(T value) {
+    return RequiredVersions.of(value);
+  }
+
+  /**
    * Derives a codec for a record, a sealed interface of records, or an enum. Components may be such
    * types, generic records, primitives and their wrappers, {@code String}, {@code byte[]}, {@code
    * UUID}, {@code BigDecimal}, {@code BigInteger}, {@code Instant}, {@code Duration}, {@code
@@ -74,8 +83,7 @@ public interface Codec<T> {
    *     not open its package
    */
   static <T> Codec<T> of(Class<T> type) {
-    Codec<Object> derived = DerivedCodecs.of(type);
-    return of(derived::write, in -> DerivedCodecs.<T>cast(type, derived.read(in)));
+    return DerivedCodecs.of(type);
   }
 
   /** A codec made of two functions. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
@@ -28,9 +30,12 @@ final class DerivedCodecs {
   /** The types being derived, to detect recursion. */
   private final Set<Class<?>> enclosing = new HashSet<>();
 
+  /** Whether any type so far is marked {@link Since}. */
+  private boolean hasVersions;
+
   private DerivedCodecs() {}
 
-  static Codec<Object> of(Class<?> type) {
+  static <T> Codec<T> of(Class<T> type) {
     if (type == Void.class) {
       // The session table stores a null result by itself, so nothing is ever encoded.
       String why = "Void is only for results; use an empty record for a command or state";
@@ -42,11 +47,28 @@ final class DerivedCodecs {
             throw new IOException(why);
           });
     }
-    return new DerivedCodecs().derive(type, Map.of());
+    DerivedCodecs derivation = new DerivedCodecs();
+    Codec<Object> derived = derivation.derive(type, Map.of());
+    return new Codec<>() {
+      @Override
+      public void write(T value, DataOutputStream out) throws IOException {
+        derived.write(value, out);
+      }
+
+      @Override
+      public T read(DataInputStream in) throws IOException {
+        return cast(type, derived.read(in));
+      }
+
+      @Override
+      public int requiredVersion(T value) {
+        return derivation.hasVersions ? RequiredVersions.within(value) : 1;
+      }
+    };
   }
 
   @SuppressWarnings("unchecked") // Class.cast rejects the boxed value of a primitive type
-  static <T> T cast(Class<T> type, Object value) {
+  private static <T> T cast(Class<T> type, Object value) {
     return type.isPrimitive() ? (T) value : type.cast(value);
   }
 
@@ -93,6 +115,7 @@ final class DerivedCodecs {
   }
 
   private @Nullable Codec<?> ofClass(Class<?> type, Map<Type, Codec<Object>> variables) {
+    hasVersions |= RequiredVersions.isMarked(type);
     if (type.isEnum()) {
       return enumeration(type);
     }

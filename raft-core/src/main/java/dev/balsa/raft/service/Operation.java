@@ -78,6 +78,12 @@ sealed interface Operation {
   /** As {@link Limits}, but a lower time to live expires nothing early. Needs feature level 2. */
   record RestampingLimits(SessionLimits limits) implements Operation {}
 
+  /** Advances the replicated time. Needs feature level 2. */
+  record Time(long elapsedMillis, long floorMillis) implements Operation {}
+
+  /** Raises the application version. Needs feature level 2. */
+  record Version(int version) implements Operation {}
+
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
@@ -118,6 +124,13 @@ sealed interface Operation {
     } else if (operation instanceof RestampingLimits change) {
       out.writeByte(8);
       change.limits().write(out);
+    } else if (operation instanceof Time time) {
+      out.writeByte(10);
+      out.writeLong(time.elapsedMillis());
+      out.writeLong(time.floorMillis());
+    } else if (operation instanceof Version raise) {
+      out.writeByte(11);
+      out.writeInt(raise.version());
     } else {
       out.writeByte(6);
       ((Limits) operation).limits().write(out);
@@ -141,6 +154,8 @@ sealed interface Operation {
       case 7 -> new Retry(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 8 -> new RestampingLimits(SessionLimits.read(in));
       case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
+      case 10 -> new Time(in.readLong(), in.readLong());
+      case 11 -> new Version(in.readInt());
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

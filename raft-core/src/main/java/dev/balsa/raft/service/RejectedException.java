@@ -75,6 +75,8 @@ public final class RejectedException extends RaftException {
     /** The client has acknowledged this sequence number, so its result, if any, is gone. */
     ALREADY_ACKNOWLEDGED,
     /** An earlier attempt applied the command, but its result did not encode or does not decode. */
-    RESULT_UNREADABLE
+    RESULT_UNREADABLE,
+    /** The command is marked {@link Since} a version that the group does not use yet. */
+    VERSION_TOO_LOW
   }
 }

@@ -29,6 +29,7 @@ final class SessionRows {
   static final byte RESULT = 2;
   static final byte KEY = 3;
   static final byte EXPIRED_KEY = 4;
+  static final byte CONTROL = 5;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};
@@ -182,7 +183,7 @@ final class SessionRows {
 
   /** Whether there is no session and no key. Records of expired keys are not worth ticks. */
   boolean isEmpty() {
-    return rows.isEmpty() || rows.firstKey()[0] == EXPIRED_KEY;
+    return rows.isEmpty() || rows.firstKey()[0] >= EXPIRED_KEY;
   }
 
   long bytes() {

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -35,10 +36,19 @@ public final class TypedClient<C, R> {
   private static final Duration MAX_RETRY_TIME = Duration.ofDays(1);
 
   private final Codec<C> commands;
-  private final Route<R> route;
+  private final @Nullable Route<R> route;
+
+  /** Set instead of the route if each call looks its member up. */
+  private final @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup;
+
   private final Duration retryTime;
 
-  private TypedClient(Codec<C> commands, Route<R> route, Duration retryTime) {
+  private TypedClient(
+      Codec<C> commands,
+      @Nullable Route<R> route,
+      @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup,
+      Duration retryTime) {
+    this.lookup = lookup;
     this.commands = Objects.requireNonNull(commands, "commands");
     this.route = route;
     this.retryTime = retryTime;
@@ -58,7 +68,18 @@ public final class TypedClient<C, R> {
    */
   public static <C, R> TypedClient<C, R> ofMembers(
       Codec<C> commands, Supplier<List<RaftNode<Applied<R>>>> members) {
-    return new TypedClient<>(commands, new Route<>(members), DEFAULT_RETRY_TIME);
+    return new TypedClient<>(commands, new Route<>(members), null, DEFAULT_RETRY_TIME);
+  }
+
+  /**
+   * A client whose member may not run yet, or may be replaced, as a shard's replica is.
+   *
+   * @param lookup called on the caller's thread for each call, which fails with the same cause if
+   *     the future does
+   */
+  public static <C, R> TypedClient<C, R> ofLookup(
+      Codec<C> commands, Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup) {
+    return new TypedClient<>(commands, null, lookup, DEFAULT_RETRY_TIME);
   }
 
   /**
@@ -70,24 +91,28 @@ public final class TypedClient<C, R> {
     if (time.isNegative() || time.compareTo(MAX_RETRY_TIME) > 0) {
       throw new IllegalArgumentException("the retry time must be 0 to 1 day, but is " + time);
     }
-    return new TypedClient<>(commands, route, time);
+    return new TypedClient<>(commands, route, lookup, time);
   }
 
   /** Proposes a command as {@link RaftNode#propose} does: no retries and no deduplication. */
   public CompletableFuture<Applied<R>> propose(C command) {
-    return submit(() -> new Operation.Plain(payload(command)), Duration.ZERO, applied -> applied);
+    return submit(
+        command,
+        Duration.ZERO,
+        Route::current,
+        (payload, first) -> attemptOf(new Operation.Plain(payload)));
   }
 
   /** As {@link #propose(Object)}, but fenced by term, as {@link RaftNode#proposeAsLeader} is. */
   public CompletableFuture<Applied<R>> proposeAsLeader(long term, C command) {
     return submit(
-        () -> {
-          byte[] entry = Operation.CODEC.encode(new Operation.Plain(payload(command)));
-          return node -> node.proposeAsLeader(term, entry);
-        },
+        command,
         Duration.ZERO,
-        route.leaderOf(term),
-        applied -> applied);
+        members -> members.leaderOf(term),
+        (payload, first) -> {
+          byte[] entry = Operation.CODEC.encode(new Operation.Plain(payload));
+          return node -> node.proposeAsLeader(term, entry);
+        });
   }
 
   /**
@@ -102,12 +127,11 @@ public final class TypedClient<C, R> {
    *     the caller's identity
    */
   public CompletableFuture<Applied<R>> proposeOnce(String key, C command) {
-    RaftNode<Applied<R>> first = route.current();
     return submit(
-        () -> new KeyedAttempt<>(new Operation.Keyed(key, payload(command)), first),
+        command,
         retryTime,
-        first,
-        applied -> applied);
+        Route::current,
+        (payload, first) -> new KeyedAttempt<>(new Operation.Keyed(key, payload), first));
   }
 
   /**
@@ -122,21 +146,29 @@ public final class TypedClient<C, R> {
   public CompletableFuture<Applied<R>> proposeInSession(
       long session, long sequence, long acknowledged, C command) {
     return submit(
-        () -> new Operation.Sequenced(session, sequence, acknowledged, payload(command)),
+        command,
         retryTime,
-        applied -> applied);
+        Route::current,
+        (payload, first) ->
+            attemptOf(new Operation.Sequenced(session, sequence, acknowledged, payload)));
   }
 
   /** Opens a session, with retries. One that an earlier attempt opened is left to expire. */
   public CompletableFuture<Session<C, R>> openSession() {
-    return submit(
-        Operation.Open::new, retryTime, applied -> new Session<>(this, applied.openedSession));
+    return call(
+        first -> attemptOf(new Operation.Open()),
+        retryTime,
+        Route::current,
+        applied -> new Session<>(this, applied.openedSession));
   }
 
   /** Drops a session and its results, with retries. Succeeds also if it is gone already. */
   public CompletableFuture<@Nullable Void> closeSession(long session) {
-    return this.<@Nullable Void>submit(
-        () -> new Operation.Close(session), retryTime, applied -> null);
+    return this.<@Nullable Void>call(
+        first -> attemptOf(new Operation.Close(session)),
+        retryTime,
+        Route::current,
+        applied -> null);
   }
 
   /**
@@ -146,10 +178,10 @@ public final class TypedClient<C, R> {
    * if a member lags, restarts or runs an older version at that time.
    */
   public CompletableFuture<@Nullable Void> changeLimits(SessionLimits limits) {
-    return this.<@Nullable Void>submit(
-        () -> new LimitsAttempt<>(Objects.requireNonNull(limits, "the limits are null")),
+    return this.<@Nullable Void>call(
+        first -> new LimitsAttempt<>(Objects.requireNonNull(limits, "the limits are null")),
         Duration.ZERO,
-        route.current(),
+        Route::current,
         applied -> null);
   }
 
@@ -164,31 +196,59 @@ public final class TypedClient<C, R> {
     return payload;
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> submit(
-      Supplier<Operation> operation, Duration retryFor, Function<Applied<R>, T> answer) {
-    return submit(
-        () -> {
-          byte[] entry = Operation.CODEC.encode(operation.get());
-          return node -> node.proposeNoCopy(entry);
-        },
-        retryFor,
-        route.current(),
-        answer);
+  private Call.Attempt<R> attemptOf(Operation operation) {
+    byte[] entry = Operation.CODEC.encode(operation);
+    return node -> node.proposeNoCopy(entry);
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> submit(
-      Supplier<Call.Attempt<R>> request,
+  private CompletableFuture<Applied<R>> submit(
+      C command,
       Duration retryFor,
-      RaftNode<Applied<R>> first,
+      Function<Route<R>, RaftNode<Applied<R>>> choice,
+      BiFunction<byte[], RaftNode<Applied<R>>, Call.Attempt<R>> request) {
+    byte[] payload;
+    int required;
+    try {
+      payload = payload(command);
+      required = commands.requiredVersion(command);
+    } catch (RuntimeException e) {
+      return invalid(e);
+    }
+    return call(
+        first -> {
+          Call.Attempt<R> attempt = request.apply(payload, first);
+          return required <= 1
+              ? attempt
+              : new VersionedAttempt<>(attempt, command.getClass().getSimpleName(), required);
+        },
+        retryFor,
+        choice,
+        applied -> applied);
+  }
+
+  private <T extends @Nullable Object> CompletableFuture<T> call(
+      Function<RaftNode<Applied<R>>, Call.Attempt<R>> request,
+      Duration retryFor,
+      Function<Route<R>, RaftNode<Applied<R>>> choice,
       Function<Applied<R>, T> answer) {
+    if (route == null) {
+      return Call.<RaftNode<Applied<R>>, T>compose(
+          Objects.requireNonNull(lookup).get(),
+          node -> of(commands, node).call(request, retryFor, choice, answer));
+    }
+    RaftNode<Applied<R>> first = choice.apply(route);
     Call.Attempt<R> attempt;
     try {
-      attempt = request.get();
+      attempt = request.apply(first);
     } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(
-          new RejectedException(
-              Reason.INVALID_COMMAND, Objects.requireNonNullElse(e.getMessage(), e.toString())));
+      return invalid(e);
     }
     return Call.start(route, retryFor, first, attempt, answer);
+  }
+
+  private static <T extends @Nullable Object> CompletableFuture<T> invalid(RuntimeException e) {
+    return CompletableFuture.failedFuture(
+        new RejectedException(
+            Reason.INVALID_COMMAND, Objects.requireNonNullElse(e.getMessage(), e.toString())));
   }
 }

@@ -73,8 +73,10 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     DataInputStream in = new DataInputStream(new BufferedInputStream(snapshot));
     SessionRows imported = TypedStateMachine.readSessions(in);
     try {
+      control.load(imported);
       importDatabase(in, imported.copy(), index);
       table.restore(imported);
+      control.publish();
       requireStored();
     } catch (Exception e) {
       throw asIoException(e);
@@ -85,7 +87,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final long open(MachineContext context) throws IOException {
     try {
       long index = openDatabase(context);
-      table.restore(storedRows());
+      loadStoredRows();
       return index;
     } catch (Exception e) {
       throw asIoException(e);
@@ -96,7 +98,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final void install(Path directory, long index) throws IOException {
     try {
       installDatabase(directory, index);
-      table.restore(storedRows());
+      loadStoredRows();
     } catch (Exception e) {
       throw asIoException(e);
     }
@@ -120,6 +122,12 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     if (!hadRows && !changes.isEmpty()) {
       requireStored();
     }
+  }
+
+  private void loadStoredRows() throws Exception {
+    table.restore(storedRows());
+    control.load(table.rows);
+    control.publish();
   }
 
   private void requireStored() throws Exception {

@@ -2,9 +2,11 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
 
   final SessionTable<R> table;
+  final Control control = new Control(this);
   private final Codec<C> commands;
 
   TypedMachine(Codec<C> commands, Codec<R> results) {
@@ -49,6 +52,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       }
       index = batch.lastIndex();
       endBatch(index);
+      control.publish();
     } catch (Exception e) {
       throw new IllegalStateException("cannot apply index " + index + ": " + e, e);
     }
@@ -63,6 +67,11 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     return false;
   }
 
+  @Override
+  public final Optional<MachineControl> machineControl() {
+    return Optional.of(control);
+  }
+
   abstract void endBatch(long lastIndex) throws Exception;
 
   private Applied<R> applyEntry(byte[] entry, long index) throws Exception {
@@ -70,14 +79,25 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     C command;
     try {
       operation = Operation.CODEC.decode(entry);
-      if (!(operation instanceof Operation.Command carrier)) {
-        return table.applyControl(operation, index);
-      }
-      command = commands.decode(carrier.payload());
+      command =
+          operation instanceof Operation.Command carrier
+              ? commands.decode(carrier.payload())
+              : null;
     } catch (IOException e) {
       return onUndecodable(index, e);
     }
-    return table.applyCommand((Operation.Command) operation, index, () -> apply(command, index));
+    if (operation instanceof Operation.Command carrier) {
+      return table.applyCommand(
+          carrier, index, () -> apply(Objects.requireNonNull(command), index));
+    }
+    if (operation instanceof Operation.Time time) {
+      control.apply(time);
+    } else if (operation instanceof Operation.Version raise) {
+      control.apply(raise);
+    } else {
+      return table.applyControl(operation, index);
+    }
+    return Applied.control(index, 0, null);
   }
 
   private Applied<R> onUndecodable(long index, IOException cause) throws IOException {

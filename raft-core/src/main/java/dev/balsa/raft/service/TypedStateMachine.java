@@ -70,10 +70,12 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   public final void restore(InputStream stream) throws IOException {
     DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
     SessionRows rows = readSessions(in);
+    control.load(rows);
     S state = states.read(in);
     Encoding.requireEnd(in);
     restoreState(state);
     table.restore(rows);
+    control.publish();
   }
 
   /** Reads a snapshot up to the start of the state. */

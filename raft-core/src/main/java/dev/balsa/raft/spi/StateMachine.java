@@ -4,6 +4,7 @@ package dev.balsa.raft.spi;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.Optional;
 
 /**
  * The replicated state machine: the user's service. Every member applies the same commands in the
@@ -57,6 +58,14 @@ public interface StateMachine<R> {
    * @throws IOException if these bytes are not a snapshot of this machine. The node stops
    */
   void restore(InputStream in) throws IOException;
+
+  /**
+   * Present for the typed state machines, which support replicated time and application versions. A
+   * state machine that wraps another returns that one's. Called on any thread.
+   */
+  default Optional<MachineControl> machineControl() {
+    return Optional.empty();
+  }
 
   /** A state to be written out. */
   interface Snapshot {

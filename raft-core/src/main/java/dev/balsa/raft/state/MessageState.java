@@ -11,6 +11,7 @@ import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -163,6 +164,15 @@ interface MessageState {
             sink.put(notice.bootEpoch());
             sink.put(notice.bootMark());
             sink.put(notice.levelInUse());
+          };
+      case MEMBER_POLL ->
+          (message, sink) -> {
+            MemberPoll poll = (MemberPoll) message;
+            sink.put(poll.request().bootEpoch());
+            sink.put(poll.request().sequence());
+            sink.put(poll.isAnswer());
+            sink.put(poll.epochMillis());
+            sink.put(poll.supportedVersion());
           };
       case LOG_CHECK ->
           (message, sink) -> {

@@ -47,6 +47,7 @@ class HostLayersTest {
     },
     {
       "loop",
+      "control",
       "repair",
       "durable",
       "leadership",
@@ -62,6 +63,7 @@ class HostLayersTest {
     {"snapshot", "durable", "apply", "storage", "request"},
     {"apply", "durable", "request"},
     {"reconfig", "peers", "request"},
+    {"control", "request"},
     {"storage"},
     {"peers", "durable"},
     {"durable"},
@@ -105,7 +107,7 @@ class HostLayersTest {
   static final ArchRule theServiceLayerUsesOnlyThePublicHost =
       noClasses()
           .that()
-          .resideInAPackage("dev.balsa.raft.service")
+          .resideInAnyPackage("dev.balsa.raft.service", "dev.balsa.raft.shard")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(NODE + ".*", "dev.balsa.raft.(engine|log|tracker|membership|state)");

@@ -118,6 +118,7 @@ final class Words {
           HOST_HEARTBEAT,
           START_NOTICE,
           LOG_CHECK,
+          MEMBER_POLL,
           REPAIR_REQUEST,
           REPAIR_RESPONSE,
           CHANGE_MEMBERSHIP,

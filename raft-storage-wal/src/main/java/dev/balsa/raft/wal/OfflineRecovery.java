@@ -174,7 +174,7 @@ public final class OfflineRecovery {
     long id = log.identity.member().id();
     for (OfflineGroup group : log.groups.values()) {
       Member self = group.membership().member(id);
-      if (self != null) {
+      if (self != null && !Reconfigurations.hasSharedAddress(self)) {
         return Members.none().and(id, Members.addressOf(self), "");
       }
     }

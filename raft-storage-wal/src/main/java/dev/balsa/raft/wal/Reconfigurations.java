@@ -66,9 +66,14 @@ final class Reconfigurations {
     return old.withMembers(members);
   }
 
+  /** Whether the member's real address is in another group, such as the shard catalog. */
+  static boolean hasSharedAddress(Member member) {
+    return Members.addressOf(member).equals(Members.sharedAddress(member.id()));
+  }
+
   /** Keeps the note and client address unless new ones are given. */
   private static Member readdressed(Member old, Member given) {
-    String address = Members.addressOf(given);
+    String address = Members.addressOf(hasSharedAddress(old) ? old : given);
     String note = Members.noteOf(given);
     if (note.isEmpty()) {
       // A note may repeat the address as a URL, as those of the key-value server do.

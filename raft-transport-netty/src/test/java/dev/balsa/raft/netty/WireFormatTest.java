@@ -13,6 +13,7 @@ import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -172,6 +173,7 @@ class WireFormatTest {
     }
     Route founded = new Route(ROUTE.from(), ROUTE.to(), new Founding(0x6666, 1), true);
     all.put("TimeoutNow, with a founding", new TimeoutNow(founded, 6));
+    all.put("MemberPoll", new MemberPoll(ROUTE, REQUEST, true, 700, 2));
     return all;
   }
 

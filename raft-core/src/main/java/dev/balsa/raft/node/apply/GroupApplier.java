@@ -18,6 +18,7 @@ import dev.balsa.raft.node.request.Refusals;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -113,6 +114,11 @@ public final class GroupApplier<R> {
   public void reportApplied() {
     long index = applied;
     group.post(() -> onApplied.accept(index));
+  }
+
+  /** Null unless the machine is typed. For any thread. */
+  public MachineControl control() {
+    return machine.machineControl().orElse(null);
   }
 
   public long applied() {

@@ -18,7 +18,15 @@ import org.jspecify.annotations.Nullable;
 /** Validates and normalizes members' addresses before they enter a configuration. */
 @NullMarked
 public final class Addresses {
+  /** The start of a {@link Members#sharedAddress}. */
+  public static final String SHARED = "(address of host ";
+
   private Addresses() {}
+
+  /** Whether this address or context is a placeholder, which the transport must not see. */
+  public static boolean isShared(String address) {
+    return address.startsWith(SHARED);
+  }
 
   /** An address is a user's text, and must not forge a line of the log. */
   public static String printable(String address) {
@@ -33,7 +41,9 @@ public final class Addresses {
   public static @Nullable String problemOf(MembershipChange change, Transport transport) {
     for (MembershipChange.Step step : change.steps()) {
       String problem =
-          step.context() == null ? null : transport.problemOf(addressOf(step.context()).strip());
+          step.context() == null || isShared(step.context())
+              ? null
+              : transport.problemOf(addressOf(step.context()).strip());
       if (problem != null) {
         return "member " + MemberId.text(step.id()) + ": " + problem;
       }
@@ -78,7 +88,9 @@ public final class Addresses {
 
   private static String normalized(String context, Transport transport) {
     String address = addressOf(context);
-    return transport.normalize(address.strip()) + context.substring(address.length());
+    return isShared(address)
+        ? context
+        : transport.normalize(address.strip()) + context.substring(address.length());
   }
 
   /**
@@ -127,7 +139,11 @@ public final class Addresses {
       Map<Long, String> addresses, long one, long other, Transport transport) {
     String first = addresses.get(one);
     String second = addresses.get(other);
-    return first != null && second != null && transport.isSameEndpoint(first, second);
+    return first != null
+        && second != null
+        && !isShared(first)
+        && !isShared(second)
+        && transport.isSameEndpoint(first, second);
   }
 
   /**
@@ -140,7 +156,7 @@ public final class Addresses {
         .addresses()
         .forEach(
             (id, address) -> {
-              String problem = transport.problemOf(address);
+              String problem = isShared(address) ? null : transport.problemOf(address);
               if (problem != null) {
                 throw new IllegalArgumentException("member " + MemberId.text(id) + ": " + problem);
               }

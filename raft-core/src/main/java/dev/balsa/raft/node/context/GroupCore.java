@@ -17,6 +17,7 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,7 @@ public final class GroupCore {
 
   private boolean isStatusOld;
   private boolean wasRestoreRequested;
+  private Supplier<@Nullable Refusal> beforeProposal = () -> null;
 
   /** The caller must not use {@code raw} afterwards. */
   public GroupCore(RawNode raw) {
@@ -102,7 +104,17 @@ public final class GroupCore {
     input().stepNoCopy(message);
   }
 
+  /** {@code check} runs before each {@link #propose}, and can refuse it. */
+  public void beforeProposal(Supplier<@Nullable Refusal> check) {
+    beforeProposal = check;
+  }
+
   public ProposeResult propose(List<byte[]> commands) {
+    Refusal refusal = beforeProposal.get();
+    return refusal == null ? proposeUnchecked(commands) : ProposeResult.refused(refusal);
+  }
+
+  public ProposeResult proposeUnchecked(List<byte[]> commands) {
     return input().proposeNoCopy(commands);
   }
 

@@ -56,6 +56,9 @@ public final class HostContext {
   /** Numbers forwarded membership changes; of the host, as a group may stop and start again. */
   public final AtomicLong changesSent = new AtomicLong();
 
+  /** Numbers the polls of members, likewise. */
+  public final AtomicLong pollsSent = new AtomicLong();
+
   /** Reaches every loop. */
   public final Broadcast loops = new Broadcast();
 

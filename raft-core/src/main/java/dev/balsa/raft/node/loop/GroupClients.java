@@ -243,6 +243,10 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
 
   // ---------------------------------------------------------------- to the core
 
+  void releaseProposals() {
+    proposer.release();
+  }
+
   /** Brings to the core what has gathered. */
   void flush() {
     if (parts.self().isRemoved()) {

@@ -17,6 +17,9 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.MemberPolls;
+import dev.balsa.raft.node.control.TimeStamper;
+import dev.balsa.raft.node.control.VersionSnapshot;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.leadership.LeaderPin;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
@@ -46,6 +49,7 @@ import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
+import dev.balsa.raft.spi.MachineControl;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -80,6 +84,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupEventLog events;
   private final GroupAccess access;
   private final LeaderTerm leaderTerm;
+  private final MemberPolls polls;
   private final LeaderPlacement placement;
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
@@ -136,6 +141,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         new LeaderPlacement(
             context, this, core, clients, host.balancer(), pin, snapshots::cannotServe);
     this.leaderTerm = new LeaderTerm(this, context.listener);
+    MachineControl control = applier.control();
+    this.polls = control == null ? null : new MemberPolls(context, core, control);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
         new PartTable(
@@ -147,7 +154,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             snapshots.checkpoints(),
             snapshots.supply(),
             snapshots,
+            polls,
             sleep,
+            control == null || !control.usesTime()
+                ? null
+                : new TimeStamper(
+                    context, this, core, polls, sleep::onActivity, clients::releaseProposals),
+            control == null || control.supportedVersion() == 1
+                ? null
+                : new VersionSnapshot(control, snapshots::onAsk),
             firstElection,
             self,
             events,
@@ -187,6 +202,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Where clients put their requests. For any thread. */
   public RequestInbox requests() {
     return requests;
+  }
+
+  /** Null unless the state machine is typed. */
+  public MemberPolls polls() {
+    return polls;
   }
 
   public LeaderTerm leaderTerm() {

@@ -9,6 +9,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import java.util.ArrayList;
@@ -246,7 +247,7 @@ public final class PeerDirectory {
    */
   public synchronized void onStarted(long group, Membership membership) {
     List<Member> unchecked =
-        membership.members().stream().filter(each -> reports.contradicts(each.memberId())).toList();
+        dialed(membership).stream().filter(each -> reports.contradicts(each.memberId())).toList();
     if (!unchecked.isEmpty()) {
       onMembership(group, membership);
     }
@@ -335,9 +336,16 @@ public final class PeerDirectory {
     if (wasSettled && !known.isSettled()) {
       pending++;
     }
-    membership.members().forEach(member -> hold(member, membership.featureLevel()));
+    dialed(membership).forEach(member -> hold(member, membership.featureLevel()));
     updateClaims(group, known);
     publish();
+  }
+
+  /** Without the members that have a shared address: another group holds their connections. */
+  private static List<Member> dialed(Membership membership) {
+    return membership.members().stream()
+        .filter(each -> !Addresses.isShared(each.context()))
+        .toList();
   }
 
   private void hold(Member member, int featureLevel) {
@@ -364,7 +372,7 @@ public final class PeerDirectory {
     boolean isMember = false;
     for (Membership each : known.memberships) {
       isMember |= each.contains(self) || each.equals(known.contacts);
-      for (Member member : each.members()) {
+      for (Member member : dialed(each)) {
         named.put(member.id(), Members.addressOf(member));
         if (member.memberId().incarnation() != 0) {
           incarnations.put(member.id(), member.memberId().incarnation());
@@ -458,7 +466,7 @@ public final class PeerDirectory {
   private void forgetFormer(long group, Group known, Membership latest, Set<Long> sentTo) {
     List<Membership> former = known.memberships.subList(0, known.memberships.size() - 1);
     for (Membership each : former) {
-      for (Member member : each.members()) {
+      for (Member member : dialed(each)) {
         boolean isLeaving = !latest.contains(member.id()) && sentTo.contains(member.id());
         if (isLeaving && known.leaving.add(member.id())) {
           peers.get(member.id()).senders++;

@@ -304,6 +304,11 @@ public final class Proposer<R> {
     }
   }
 
+  /** Lets the next flush try the held proposals again. */
+  public void release() {
+    isHeld = false;
+  }
+
   /** One tick has passed. */
   public void onTick(long now) {
     isHeld = false;

@@ -43,9 +43,22 @@ public final class HostThreads implements AutoCloseable {
     this.runners = runners;
   }
 
-  /** The system's monotonic clock. */
+  private static final NanoClock SYSTEM_CLOCK =
+      new NanoClock() {
+        @Override
+        public long nanoTime() {
+          return System.nanoTime();
+        }
+
+        @Override
+        public long epochMillis() {
+          return System.currentTimeMillis();
+        }
+      };
+
+  /** The system's monotonic clock and wall clock. */
   public static NanoClock clock() {
-    return System::nanoTime;
+    return SYSTEM_CLOCK;
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MalformedMessageException;
+import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -98,6 +99,7 @@ public final class EnvelopeReader {
               in.getStartNotice().getBootEpoch(),
               in.getStartNotice().getBootMark(),
               in.getStartNotice().hasLevelInUse() ? in.getStartNotice().getLevelInUse() : -1);
+      case MEMBER_POLL -> of(route, in.getMemberPoll());
       case LOG_CHECK -> of(route, term, in.getLogCheck());
       case HOST_HEARTBEAT -> of(route, in.getHostHeartbeat());
       case CHANGE_MEMBERSHIP -> ChangeMessages.read(route, term, in.getChangeMembership());
@@ -176,6 +178,15 @@ public final class EnvelopeReader {
               throw new MalformedMessageException("a replacement message of kind " + in.getKind());
         };
     return new Replacement(route, term, kind, in.getReplaces());
+  }
+
+  private static MemberPoll of(Route route, Wire.MemberPoll in) {
+    return new MemberPoll(
+        route,
+        new RequestId(in.getBootEpoch(), in.getSequence()),
+        in.getAnswer(),
+        in.getEpochMillis(),
+        in.getSupportedVersion());
   }
 
   private static LogCheck of(Route route, long term, Wire.LogCheck in)

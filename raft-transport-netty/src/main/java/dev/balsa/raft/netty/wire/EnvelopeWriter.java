@@ -12,6 +12,7 @@ import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -76,6 +77,7 @@ public final class EnvelopeWriter {
       case SLEEP -> out.setSleep(of((Sleep) message));
       case REPLACEMENT -> out.setReplacement(of((Replacement) message));
       case START_NOTICE -> out.setStartNotice(of((StartNotice) message));
+      case MEMBER_POLL -> out.setMemberPoll(of((MemberPoll) message));
       case LOG_CHECK -> out.setLogCheck(of((LogCheck) message));
       case HOST_HEARTBEAT -> out.setHostHeartbeat(of((HostHeartbeat) message));
     }
@@ -153,6 +155,16 @@ public final class EnvelopeWriter {
       out.setLevelInUse(message.levelInUse());
     }
     return out.build();
+  }
+
+  private static Wire.MemberPoll of(MemberPoll message) {
+    return Wire.MemberPoll.newBuilder()
+        .setBootEpoch(message.request().bootEpoch())
+        .setSequence(message.request().sequence())
+        .setAnswer(message.isAnswer())
+        .setEpochMillis(message.epochMillis())
+        .setSupportedVersion(message.supportedVersion())
+        .build();
   }
 
   private static Wire.LogCheck of(LogCheck message) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -544,7 +545,7 @@ public final class SimulatedMember<R>
       world.scheduler().after(0, this::start);
       return;
     }
-    if (message instanceof LogCheck) {
+    if (message instanceof LogCheck || message instanceof MemberPoll) {
       // The host sends it, also for a group that is stopped or deleted.
       return;
     }

@@ -69,6 +69,7 @@ final class Exclusions {
             || type == MessageType.HOST_HEARTBEAT
             || type == MessageType.START_NOTICE
             || type == MessageType.LOG_CHECK
+            || type == MessageType.MEMBER_POLL
             || type == MessageType.REPAIR_REQUEST
             || type == MessageType.CHANGE_MEMBERSHIP
             || type == MessageType.CHANGE_MEMBERSHIP_RESPONSE;

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a leader knows of the time during one term: how much has elapsed on its monotonic clock, and
+ * a floor that the wall clocks of a quorum have reached. All times are milliseconds.
+ *
+ * <p><b>Threads.</b> The loop's alone.
+ */
+@NullMarked
+final class QuorumClock {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  /** Clocks that differ by no more than this agree. */
+  private static final long TOLERANCE = 1_000;
+
+  /** A difference that a delayed answer does not explain. */
+  private static final long WARN_ABOVE = 60_000;
+
+  static final long POLL_INTERVAL = 10_000;
+  private static final long UNKNOWN = Long.MIN_VALUE;
+
+  private final HostContext context;
+  private final MemberPolls polls;
+  private final Set<Long> warnedOf = new TreeSet<>();
+  private MemberPolls.@Nullable Poll poll;
+  private long polledAt;
+  private long askedAt;
+  private int answersSeen;
+
+  /** The local clocks at the last {@link #update}. */
+  private long monotonic;
+
+  private long wall;
+
+  private long elapsed;
+
+  /** The floor minus the monotonic clock. */
+  private long floorOffset = UNKNOWN;
+
+  QuorumClock(HostContext context, MemberPolls polls) {
+    this.context = context;
+    this.polls = polls;
+    this.monotonic = polls.monotonicMillis();
+    this.wall = context.clock.epochMillis();
+  }
+
+  /**
+   * Reads the local clocks, and polls the members if that is due. Returns whether a floor is known.
+   */
+  boolean update(Status status) {
+    readLocalClocks();
+    boolean isNew = poll == null || monotonic - polledAt >= POLL_INTERVAL;
+    if (isNew) {
+      close();
+      poll = polls.open();
+      polledAt = monotonic;
+      answersSeen = 0;
+    }
+    MemberPolls.Poll current = Objects.requireNonNull(poll);
+    if (floorOffset == UNKNOWN || answersSeen != current.answers.size()) {
+      answersSeen = current.answers.size();
+      evaluate(status, current.answers);
+    }
+    if (isNew
+        || (floorOffset == UNKNOWN && monotonic - askedAt >= context.options.tick().toMillis())) {
+      askedAt = monotonic;
+      current.ask();
+    }
+    return floorOffset != UNKNOWN;
+  }
+
+  private void readLocalClocks() {
+    long step = polls.monotonicMillis() - monotonic;
+    long wallStep = context.clock.epochMillis() - wall;
+    monotonic += step;
+    wall += wallStep;
+    if (Math.abs(step - wallStep) > TOLERANCE) {
+      // One of them has jumped, or the machine was suspended. Only the peers can say which is
+      // right.
+      step = Math.max(0, Math.min(step, wallStep));
+      floorOffset = UNKNOWN;
+      close();
+    }
+    elapsed += step;
+  }
+
+  private void evaluate(Status status, Map<Long, MemberPolls.Answer> answers) {
+    Membership members = status.membership();
+    long[] offsets = sortedOffsets(members.voters(), answers);
+    long reached = reachedByMajority(offsets);
+    if (members.isJoint()) {
+      reached =
+          Math.min(reached, reachedByMajority(sortedOffsets(members.outgoingVoters(), answers)));
+    }
+    if (reached == UNKNOWN) {
+      return;
+    }
+    // A floor from a slow clock is safe, but the time would jump when the last voter answers.
+    boolean hasWaited =
+        monotonic - polledAt >= context.options.electionTicks() * context.options.tick().toMillis();
+    if (offsets[0] != UNKNOWN || hasAgreement(offsets) || hasWaited) {
+      floorOffset = reached;
+      answers.forEach((id, answer) -> maybeWarn(status, id, answer.offsetMillis() - floorOffset));
+    }
+  }
+
+  private static long[] sortedOffsets(IdSet voters, Map<Long, MemberPolls.Answer> answers) {
+    return Arrays.stream(voters.toArray())
+        .map(
+            id -> {
+              MemberPolls.Answer answer = answers.get(id);
+              return answer == null ? UNKNOWN : answer.offsetMillis();
+            })
+        .sorted()
+        .toArray();
+  }
+
+  /** A minority of fast clocks cannot raise this. */
+  private static long reachedByMajority(long[] sorted) {
+    return sorted[(sorted.length - 1) / 2];
+  }
+
+  private static boolean hasAgreement(long[] sorted) {
+    int span = sorted.length / 2;
+    for (int i = 0; i + span < sorted.length; i++) {
+      if (sorted[i] != UNKNOWN && sorted[i + span] - sorted[i] <= TOLERANCE) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void maybeWarn(Status status, long member, long difference) {
+    if (Math.abs(difference) > WARN_ABOVE && warnedOf.add(member)) {
+      LOG.warn(
+          "group {}: the wall clock of member {} is {} s {} the time that a quorum has reached (limit {} s); synchronize the clocks, because a majority of wrong ones moves the replicated time",
+          status.group(),
+          MemberId.text(member),
+          Math.abs(difference) / 1000,
+          difference > 0 ? "ahead of" : "behind",
+          WARN_ABOVE / 1000);
+    }
+  }
+
+  /** Valid if the last {@link #update} returned true. */
+  long floor() {
+    return Math.max(0, floorOffset + monotonic);
+  }
+
+  /** Since the last time entry, or else the start of the term. */
+  long elapsed() {
+    return elapsed;
+  }
+
+  void onStamped() {
+    elapsed = 0;
+  }
+
+  void close() {
+    if (poll != null) {
+      poll.close();
+      poll = null;
+    }
+  }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Gives a {@link TypedMachine} the replicated time, which is the same on every member and at every
+ * replay. The group needs feature level 2, and refuses commands below it.
+ *
+ * <p><b>Threads.</b> As the machine's {@code apply}.
+ */
+@NullMarked
+public interface Timed {
+  /**
+   * When the leader appended the command that is being applied, in whole milliseconds. It never
+   * goes back. In a query it is the time of the last entry, which may be long ago; before the first
+   * time entry it is {@link Instant#EPOCH}. Do not override it.
+   */
+  default Instant now() {
+    return Instant.ofEpochMilli(Control.of(this).time);
+  }
+
+  /**
+   * The earliest time at which {@link #onTime} has work; by default none. Derive it from the state,
+   * pending writes included. It is called for each time entry and after each batch, so keep it
+   * cheap.
+   */
+  default Optional<Instant> nextDeadline() throws Exception {
+    return Optional.empty();
+  }
+
+  /**
+   * Called on every member once the time has reached {@link #nextDeadline}, before any command with
+   * that time. It changes the state as a command does, and must remove the deadlines that it
+   * handles; one that stays due is called again for each time entry. An exception stops the group.
+   */
+  default void onTime(Instant now) throws Exception {}
+}
