@@ -1,0 +1,402 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.shard.ShardException.Reason;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The administrative calls of {@link Shards}. Each catches up with the catalog, checks what only
+ * this host knows, proposes one change, and waits while the hosts carry it out.
+ *
+ * <p><b>Threads.</b> Any; the steps run on the {@link Dispatcher}.
+ */
+@NullMarked
+final class Administration {
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
+
+  private final Cluster cluster;
+  private final Catalog catalog;
+  private long calls;
+
+  Administration(Cluster cluster) {
+    this.cluster = cluster;
+    this.catalog = cluster.catalog();
+  }
+
+  <T extends @Nullable Object> CompletableFuture<T> whenCurrent(Consumer<Dispatcher.Task<T>> step) {
+    return cluster
+        .dispatcher()
+        .<T>begin(task -> task.then(cluster.node().readIndex(), index -> step.accept(task)));
+  }
+
+  private CompletableFuture<@Nullable Void> run(Consumer<Dispatcher.Task<@Nullable Void>> step) {
+    return this.<@Nullable Void>whenCurrent(step);
+  }
+
+  /** Keyed, so that a delayed attempt cannot start the operation a second time. */
+  private void propose(Dispatcher.Task<?> task, Change change, LongConsumer next) {
+    String key =
+        cluster.host().self()
+            + "/"
+            + cluster.node().status().hardState().commit()
+            + "/"
+            + cluster.node().clock().nanoTime()
+            + "/"
+            + ++calls;
+    task.mayHaveEffect = true;
+    task.then(
+        cluster.client().proposeOnce(key, change),
+        applied -> {
+          Change.Outcome outcome = applied.value();
+          if (outcome.refusal().isPresent()) {
+            throw new ShardException(outcome.refusal().get(), outcome.message());
+          }
+          next.accept(outcome.operation());
+        });
+  }
+
+  CompletableFuture<ShardInfo> create(long id, List<Long> hosts) {
+    return whenCurrent(
+        task -> {
+          if (id < 1 || id >= Shards.CATALOG_GROUP) {
+            throw Catalog.invalid(
+                "a shard id must be 1 to " + (Shards.CATALOG_GROUP - 1) + ", but is " + id);
+          }
+          if (hosts.isEmpty()) {
+            throw Catalog.invalid(
+                "shard " + id + " needs at least one of the hosts " + cluster.hostIds());
+          }
+          hosts.forEach(cluster::requireHost);
+          boolean isNew = !catalog.shards.containsKey(id);
+          // Deleting the shard would delete that group's data.
+          if (isNew && (cluster.host().find(id).isPresent() || cluster.host().isDeleted(id))) {
+            throw Catalog.invalid(
+                "this host runs, or has deleted, a group "
+                    + id
+                    + " that is no shard; choose another id");
+          }
+          whenReachable(
+              task,
+              id,
+              hosts,
+              () -> !isNew || cluster.hasQuorum(hosts),
+              () ->
+                  propose(
+                      task,
+                      new Change.Create(id, hosts),
+                      operation ->
+                          task.await(
+                              id,
+                              () -> catalog.live(id).phase() != Phase.CREATING,
+                              () -> task.result.complete(cluster.describe(id)))));
+        });
+  }
+
+  CompletableFuture<ShardInfo> move(Change.Move move) {
+    long id = move.shard();
+    return whenCurrent(
+        task -> {
+          List<Long> replicas = catalog.live(id).replicas();
+          cluster.requireHost(move.from());
+          cluster.requireHost(move.to());
+          boolean isNew = catalog.isNew(move);
+          whenReachable(
+              task,
+              id,
+              Stream.concat(replicas.stream(), Stream.of(move.to())).toList(),
+              () ->
+                  !isNew || (cluster.hasQuorum(replicas) && cluster.host().isReachable(move.to())),
+              () ->
+                  propose(
+                      task,
+                      move,
+                      operation ->
+                          awaitMove(task, id, operation, () -> endMove(task, move, operation))));
+        });
+  }
+
+  private void endMove(Dispatcher.Task<ShardInfo> task, Change.Move move, long operation) {
+    Placement shard = catalog.live(move.shard());
+    if (shard.hasMoved(move.from(), move.to())) {
+      completeWhenClean(task, move.shard());
+    } else if (shard.operation() == operation) {
+      throw new ShardException(
+          Reason.CANCELLED,
+          "the move was cancelled; shard " + move.shard() + " stays on hosts " + shard.replicas());
+    } else {
+      throw new OutcomeUnknownException(
+          "another move has followed this one; shard "
+              + move.shard()
+              + " is on hosts "
+              + shard.replicas());
+    }
+  }
+
+  CompletableFuture<ShardInfo> cancelMove(long id) {
+    return whenCurrent(
+        task ->
+            propose(
+                task,
+                new Change.CancelMove(id),
+                operation -> awaitMove(task, id, operation, () -> completeWhenClean(task, id))));
+  }
+
+  private void awaitMove(Dispatcher.Task<?> task, long id, long operation, Runnable next) {
+    task.await(
+        id, () -> catalog.live(id).operation() != operation || !catalog.live(id).isMoving(), next);
+  }
+
+  CompletableFuture<ShardInfo> delete(long id) {
+    return whenCurrent(
+        task -> propose(task, new Change.Delete(id), operation -> completeWhenClean(task, id)));
+  }
+
+  private void completeWhenClean(Dispatcher.Task<ShardInfo> task, long id) {
+    BooleanSupplier timeout = cluster.timeout();
+    task.await(
+        id,
+        () ->
+            catalog.known(id).obsolete().keySet().stream().noneMatch(cluster.host()::isReachable)
+                || timeout.getAsBoolean(),
+        () -> task.result.complete(cluster.describe(id)));
+  }
+
+  /** A host that has just been added or started gets a request timeout to connect. */
+  private void whenReachable(
+      Dispatcher.Task<?> task, long id, List<Long> hosts, BooleanSupplier isEnough, Runnable next) {
+    BooleanSupplier timeout = cluster.timeout();
+    task.await(
+        id,
+        () -> {
+          if (!isEnough.getAsBoolean() && timeout.getAsBoolean()) {
+            throw new ShardException(
+                Reason.NO_QUORUM,
+                "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, and a move also needs its target; start them, or choose others"
+                    .formatted(cluster.unreachable(hosts), hosts, cluster.self(), id));
+          }
+          return isEnough.getAsBoolean();
+        },
+        next);
+  }
+
+  CompletableFuture<@Nullable Void> drain(long host) {
+    return run(
+        task -> {
+          cluster.requireHost(host);
+          for (long id : catalog.shardsOf(host)) {
+            Placement shard = catalog.known(id);
+            if (shard.replicas().contains(host) && cluster.targetsFor(shard).findAny().isEmpty()) {
+              throw Catalog.invalid(
+                  "cannot drain host %s: shard %s is on hosts %s, and no other host takes replicas; add a host first"
+                      .formatted(host, id, shard.replicas()));
+            }
+          }
+          propose(
+              task,
+              new Change.SetDraining(host, true),
+              operation ->
+                  task.await(
+                      Dispatcher.NO_SHARD,
+                      () -> isDrained(host),
+                      () -> {
+                        BooleanSupplier timeout = cluster.timeout();
+                        completeWhen(
+                            task,
+                            () ->
+                                !cluster.host().isReachable(host)
+                                    || timeout.getAsBoolean()
+                                    || catalog.shards.values().stream()
+                                        .noneMatch(shard -> shard.obsolete().containsKey(host)));
+                      }));
+        });
+  }
+
+  private boolean isDrained(long host) {
+    int left = catalog.shardsOf(host).size();
+    if (left > 0 && !catalog.draining.contains(host)) {
+      throw new ShardException(
+          Reason.CANCELLED, "the drain was cancelled; host " + host + " has " + left + " replicas");
+    }
+    return left == 0;
+  }
+
+  CompletableFuture<@Nullable Void> cancelDrain(long host) {
+    return run(
+        task -> {
+          cluster.requireHost(host);
+          propose(
+              task, new Change.SetDraining(host, false), operation -> task.result.complete(null));
+        });
+  }
+
+  CompletableFuture<@Nullable Void> removeHost(long host) {
+    return run(
+        task -> {
+          if (!catalog.removed.contains(host)) {
+            cluster.requireHost(host);
+            List<Long> others = cluster.hostIds().stream().filter(id -> id != host).toList();
+            if (!cluster.hasQuorum(others)) {
+              throw new ShardException(
+                  Reason.NO_QUORUM,
+                  "removing host %s would leave hosts %s, of which %s are unreachable; add or start a host first"
+                      .formatted(host, others, cluster.unreachable(others)));
+            }
+          }
+          propose(
+              task,
+              new Change.RemoveHost(host),
+              operation ->
+                  completeWhen(
+                      task,
+                      () -> {
+                        Status status = cluster.node().status();
+                        // A host may never see its own removal commit.
+                        return !status.membership().contains(host)
+                            && (host == cluster.self() || isSettled(status));
+                      }));
+        });
+  }
+
+  private static boolean isSettled(Status status) {
+    return status.membership().id().index() <= status.hardState().commit();
+  }
+
+  CompletableFuture<@Nullable Void> addHost(long id, String address) {
+    return run(
+        task ->
+            changeMembers(
+                task,
+                cluster.timeout(),
+                members -> {
+                  catalog.requireNotRemoved(id);
+                  Member added = memberAt(id, address);
+                  Member known = members.member(id);
+                  if (known != null
+                      && !Members.addressOf(known).equalsIgnoreCase(added.context())) {
+                    throw Catalog.invalid(
+                        "host "
+                            + id
+                            + " exists at "
+                            + Members.addressOf(known)
+                            + "; choose another id, or call setAddress");
+                  }
+                  return known == null
+                      ? MembershipChange.none().addLearner(added)
+                      : MembershipChange.none();
+                }));
+  }
+
+  CompletableFuture<@Nullable Void> setAddress(long id, String address) {
+    return run(
+        task ->
+            changeMembers(
+                task,
+                cluster.timeout(),
+                members -> {
+                  Member known = cluster.requireHost(id);
+                  String context =
+                      memberAt(id, address).context()
+                          + known.context().substring(Members.addressOf(known).length());
+                  return context.equals(known.context())
+                      ? MembershipChange.none()
+                      : MembershipChange.none().updateContext(id, context);
+                }));
+  }
+
+  private static Member memberAt(long id, String address) {
+    try {
+      return Members.none().and(id, address, "").membership().members().get(0);
+    } catch (IllegalArgumentException e) {
+      throw Catalog.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Changes the catalog's membership, and tries again while other changes or an election get in the
+   * way.
+   */
+  private void changeMembers(
+      Dispatcher.Task<@Nullable Void> task,
+      BooleanSupplier timeout,
+      Function<Membership, MembershipChange> plan) {
+    Status status = cluster.node().status();
+    MembershipChange change = plan.apply(status.membership()).expecting(status.membership().id());
+    if (change.steps().isEmpty() && isSettled(status)) {
+      task.result.complete(null);
+      return;
+    }
+    CompletableFuture<Membership> request =
+        change.steps().isEmpty()
+            ? CompletableFuture.failedFuture(
+                new OutcomeUnknownException("the change is not committed yet"))
+            : cluster.node().requestMembershipChange(change);
+    boolean wasUnknown = task.mayHaveEffect;
+    task.mayHaveEffect = true;
+    cluster
+        .dispatcher()
+        .then(
+            request,
+            (next, failure) -> {
+              task.mayHaveEffect = wasUnknown || !(failure instanceof RefusedException);
+              if (failure == null) {
+                task.result.complete(null);
+              } else if (timeout.getAsBoolean()
+                  || (failure instanceof RefusedException refused
+                      && refused.refusal().reason() == Refusal.Reason.INVALID_CHANGE)) {
+                task.result.completeExceptionally(
+                    wasUnknown
+                        ? new OutcomeUnknownException(
+                            "an earlier attempt may have been applied; the last one ended with "
+                                + failure)
+                        : failure);
+              } else {
+                long retryAt = cluster.dispatcher().millis() + RETRY_PAUSE.toMillis();
+                task.await(
+                    Dispatcher.NO_SHARD,
+                    () -> cluster.dispatcher().millis() >= retryAt,
+                    () -> changeMembers(task, timeout, plan));
+              }
+            });
+  }
+
+  CompletableFuture<@Nullable Void> raiseVersion(int version) {
+    return run(
+        task -> {
+          task.mayHaveEffect = true;
+          task.then(
+              cluster.node().raiseApplicationVersion(version),
+              raised ->
+                  completeWhen(
+                      task,
+                      () ->
+                          catalog.shards.values().stream()
+                              .allMatch(
+                                  shard ->
+                                      shard.phase() == Phase.DELETED
+                                          || shard.version() >= version)));
+        });
+  }
+
+  private static void completeWhen(
+      Dispatcher.Task<@Nullable Void> task, BooleanSupplier condition) {
+    task.await(Dispatcher.NO_SHARD, condition, () -> task.result.complete(null));
+  }
+}

@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.shard.ShardException.Reason;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The state machine that holds the wanted placement. The hosts and their addresses are its group's
+ * members. Its application version is the one that all shards are raised to.
+ *
+ * <p><b>Threads.</b> Under its own lock, which the {@link Dispatcher} holds for all readers.
+ */
+@NullMarked
+final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.State>
+    implements Versioned {
+  record State(Map<Long, Placement> shards, Set<Long> draining, Set<Long> removed) {}
+
+  final NavigableMap<Long, Placement> shards = new TreeMap<>();
+  final Set<Long> draining = new TreeSet<>();
+  final Set<Long> removed = new TreeSet<>();
+
+  /** Derived from {@link #shards}, so that no operation on one shard has to scan them. */
+  final Set<Long> moving = new TreeSet<>();
+
+  private final Map<Long, Set<Long>> byHost = new TreeMap<>();
+
+  /** The shards whose rows have changed; the reader clears it. */
+  final Set<Long> changed = new TreeSet<>();
+
+  volatile Runnable onChange = () -> {};
+  private final int supportedVersion;
+
+  Catalog(int supportedVersion) {
+    super(Change.CODEC, Codec.of(Change.Outcome.class), Codec.of(State.class));
+    this.supportedVersion = supportedVersion;
+  }
+
+  @Override
+  public int supportedVersion() {
+    return supportedVersion;
+  }
+
+  /** The shards that are on this host or moving to it. */
+  Set<Long> shardsOf(long host) {
+    return byHost.getOrDefault(host, Set.of());
+  }
+
+  Placement known(long id) {
+    Placement shard = shards.get(id);
+    if (shard == null) {
+      throw new ShardException(
+          Reason.UNKNOWN_SHARD, "there is no shard " + id + "; create it first");
+    }
+    return shard;
+  }
+
+  Placement live(long id) {
+    Placement shard = known(id);
+    if (shard.phase() == Phase.DELETED) {
+      throw new ShardException(
+          Reason.DELETED, "shard " + id + " was deleted, and its id cannot be used again");
+    }
+    return shard;
+  }
+
+  @Override
+  protected synchronized Change.Outcome apply(Change change, long index) {
+    try {
+      long operation = execute(change, index);
+      onChange.run();
+      return new Change.Outcome(Optional.empty(), "", operation);
+    } catch (ShardException e) {
+      return new Change.Outcome(Optional.of(e.reason()), String.valueOf(e.getMessage()), 0);
+    }
+  }
+
+  private long execute(Change change, long index) {
+    if (change instanceof Change.Create create) {
+      create(create.shard(), create.hosts(), index);
+    } else if (change instanceof Change.Move move) {
+      return move(move, index);
+    } else if (change instanceof Change.DrainMove drain && draining.contains(drain.move().from())) {
+      return move(drain.move(), index);
+    } else if (change instanceof Change.CancelMove cancel) {
+      return cancel(cancel.shard());
+    } else if (change instanceof Change.Delete delete) {
+      Placement shard = known(delete.shard());
+      put(
+          delete.shard(),
+          shard.with(index, shard.phase(), shard.move()).ended(Phase.DELETED, List.of()));
+    } else if (change instanceof Change.SetDraining set) {
+      requireNotRemoved(set.host());
+      if (set.isDraining()) {
+        draining.add(set.host());
+      } else {
+        draining.remove(set.host());
+      }
+    } else if (change instanceof Change.RemoveHost remove) {
+      removeHost(remove.host());
+    } else if (change instanceof Change.Cleaned cleaned) {
+      Placement shard = known(cleaned.shard());
+      if (shard.obsolete().getOrDefault(cleaned.host(), 0L) == cleaned.operation()) {
+        put(cleaned.shard(), shard.withoutObsolete(cleaned.host()));
+      }
+    } else if (change instanceof Change.Report report) {
+      Placement shard = live(report.shard());
+      // A late report of an earlier move would end this one, and a voter would be deleted.
+      if (shard.operation() == report.operation()) {
+        put(report.shard(), advanced(shard, report));
+      }
+    }
+    return 0;
+  }
+
+  private void create(long id, List<Long> hosts, long index) {
+    if (!shards.containsKey(id)) {
+      hosts.forEach(this::requireTakesReplicas);
+      put(id, new Placement(index, Phase.CREATING, hosts, Placement.Move.NONE, Map.of(), 1, ""));
+    } else if (!live(id).replicas().equals(hosts)) {
+      throw invalid(
+          "shard "
+              + id
+              + " exists on hosts "
+              + live(id).replicas()
+              + "; move it, or choose another id");
+    }
+  }
+
+  private long move(Change.Move move, long index) {
+    if (isNew(move)) {
+      put(
+          move.shard(),
+          live(move.shard())
+              .with(index, Phase.JOINING, new Placement.Move(move.from(), move.to(), 0)));
+    }
+    return live(move.shard()).operation();
+  }
+
+  /**
+   * Throws if the move is impossible. Returns false if it repeats one that is in progress or was
+   * the last to finish.
+   */
+  boolean isNew(Change.Move move) {
+    Placement shard = live(move.shard());
+    Placement.Move last = shard.move();
+    if (last.from() == move.from()
+        && last.to() == move.to()
+        && shard.phase() != Phase.CANCELLING
+        && (shard.isMoving() || shard.hasMoved(move.from(), move.to()))) {
+      return false;
+    }
+    if (shard.phase() != Phase.READY) {
+      throw new ShardException(
+          Reason.BUSY,
+          "shard "
+              + move.shard()
+              + (shard.isMoving()
+                  ? " is moving from host "
+                      + last.from()
+                      + " to host "
+                      + last.to()
+                      + "; wait for that move, or cancel it"
+                  : " is being created; wait for that"));
+    }
+    if (!shard.replicas().contains(move.from()) || shard.replicas().contains(move.to())) {
+      throw invalid(
+          "cannot move shard %s from host %s to host %s: it is on hosts %s; move it from one of these to another host"
+              .formatted(move.shard(), move.from(), move.to(), shard.replicas()));
+    }
+    requireTakesReplicas(move.to());
+    return true;
+  }
+
+  private long cancel(long id) {
+    Placement shard = live(id);
+    if (shard.phase() == Phase.JOINING) {
+      put(id, shard.ended(Phase.READY, shard.replicas()));
+    } else if (shard.isMoving()) {
+      // The target may vote by now. Only the shard's leader can say which replica is obsolete.
+      put(id, shard.in(Phase.CANCELLING));
+    }
+    return shard.operation();
+  }
+
+  private static Placement advanced(Placement shard, Change.Report report) {
+    Phase phase = shard.phase();
+    if (report instanceof Change.Serving serving) {
+      return shard
+          .in(phase == Phase.CREATING ? Phase.READY : phase)
+          .withStatus(Math.max(shard.version(), serving.version()), "");
+    } else if (report instanceof Change.Joined joined && phase == Phase.JOINING) {
+      Placement.Move move =
+          new Placement.Move(shard.move().from(), shard.move().to(), joined.incarnation());
+      return shard.with(shard.operation(), Phase.CATCHING_UP, move);
+    } else if (report instanceof Change.Promoted && phase == Phase.CATCHING_UP) {
+      return shard.in(Phase.REMOVING);
+    } else if (report instanceof Change.MoveEnded end && shard.isMoving()) {
+      return shard.ended(Phase.READY, end.hasMoved() ? shard.afterMove() : shard.replicas());
+    } else if (report instanceof Change.Blocked blocked && blocked.phase() == phase) {
+      return shard.withStatus(shard.version(), blocked.problem());
+    }
+    return shard;
+  }
+
+  private void removeHost(long host) {
+    if (!shardsOf(host).isEmpty()) {
+      throw invalid(
+          "host " + host + " still has " + shardsOf(host).size() + " replicas; drain it first");
+    }
+    draining.remove(host);
+    removed.add(host);
+    for (long id : List.copyOf(shards.keySet())) {
+      if (known(id).obsolete().containsKey(host)) {
+        put(id, known(id).withoutObsolete(host));
+      }
+    }
+  }
+
+  private void requireTakesReplicas(long host) {
+    requireNotRemoved(host);
+    if (draining.contains(host)) {
+      throw invalid(
+          "host "
+              + host
+              + " is drained and takes no replicas; choose another, or call cancelDrain");
+    }
+  }
+
+  void requireNotRemoved(long host) {
+    if (removed.contains(host)) {
+      throw new ShardException(
+          Reason.UNKNOWN_HOST, "host " + host + " was removed, and its id cannot be used again");
+    }
+  }
+
+  static ShardException invalid(String detail) {
+    return new ShardException(Reason.INVALID, detail);
+  }
+
+  private void put(long id, Placement shard) {
+    Placement old = shards.put(id, shard);
+    if (old != null) {
+      old.hosts().forEach(host -> shardsOf(host).remove(id));
+    }
+    shard.hosts().forEach(host -> byHost.computeIfAbsent(host, any -> new TreeSet<>()).add(id));
+    if (shard.isMoving()) {
+      moving.add(id);
+    } else {
+      moving.remove(id);
+    }
+    changed.add(id);
+  }
+
+  @Override
+  protected synchronized State state() {
+    return new State(new TreeMap<>(shards), new TreeSet<>(draining), new TreeSet<>(removed));
+  }
+
+  @Override
+  protected synchronized void restoreState(State state) {
+    shards.clear();
+    byHost.clear();
+    moving.clear();
+    draining.clear();
+    removed.clear();
+    state.shards().forEach(this::put);
+    draining.addAll(state.draining());
+    removed.addAll(state.removed());
+    onChange.run();
+  }
+}

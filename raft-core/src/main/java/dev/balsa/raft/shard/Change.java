@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.service.Codec;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A command of the catalog. They are stored with a derived codec, so names and components cannot
+ * change.
+ */
+@NullMarked
+sealed interface Change {
+  Codec<Change> CODEC = Codec.of(Change.class);
+
+  /** The result: a refusal with its message, or the {@link Placement#operation} to wait for. */
+  record Outcome(Optional<ShardException.Reason> refusal, String message, long operation) {}
+
+  record Create(long shard, List<Long> hosts) implements Change {}
+
+  record Move(long shard, long from, long to) implements Change {}
+
+  /** A move that the catalog's leader has chosen, void if the drain has ended since. */
+  record DrainMove(Move move) implements Change {}
+
+  record CancelMove(long shard) implements Change {}
+
+  record Delete(long shard) implements Change {}
+
+  record SetDraining(long host, boolean isDraining) implements Change {}
+
+  record RemoveHost(long host) implements Change {}
+
+  /** A host has deleted its obsolete replica. */
+  record Cleaned(long shard, long operation, long host) implements Change {}
+
+  /** What a replica reports of the operation in progress. */
+  sealed interface Report extends Change {
+    long shard();
+
+    long operation();
+  }
+
+  /** The shard has a leader, and uses this application version. */
+  record Serving(long shard, long operation, int version) implements Report {}
+
+  record Joined(long shard, long operation, long incarnation) implements Report {}
+
+  record Promoted(long shard, long operation) implements Report {}
+
+  /** The shard's committed configuration has lost the source, or else the target. */
+  record MoveEnded(long shard, long operation, boolean hasMoved) implements Report {}
+
+  record Blocked(long shard, long operation, ShardInfo.Phase phase, String problem)
+      implements Report {}
+}

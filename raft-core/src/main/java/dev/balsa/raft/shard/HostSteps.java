@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps that concern whole hosts. The catalog's leader starts the moves of a drain and keeps
+ * the catalog's own membership in order; every host publishes its client address.
+ *
+ * <p><b>Threads.</b> A step of the {@link Dispatcher}.
+ */
+@NullMarked
+final class HostSteps implements Dispatcher.Follower {
+  /** How many replicas leave a drained host at once. */
+  private static final int MAX_MOVES = 8;
+
+  private static final int MIN_VOTERS = 3;
+
+  private final Cluster cluster;
+  private final Catalog catalog;
+  private final String clientAddress;
+  private boolean isChanging;
+  private boolean isStartingMove;
+
+  HostSteps(Cluster cluster, String clientAddress) {
+    this.cluster = cluster;
+    this.catalog = cluster.catalog();
+    this.clientAddress = clientAddress;
+  }
+
+  @Override
+  public int run(Set<Long> changedShards, boolean isPoll) {
+    if (isPoll) {
+      maybeChangeMembers();
+      maybeStartMove();
+    }
+    return 0;
+  }
+
+  private void maybeChangeMembers() {
+    Membership members = cluster.members();
+    MembershipChange change = MembershipChange.none().expecting(members.id());
+    if (!clientAddress.isEmpty()
+        && members.contains(cluster.self())
+        && !members.clientAddress(cluster.self()).equals(Optional.of(clientAddress))) {
+      change = change.updateClientAddress(members, cluster.self(), clientAddress);
+    } else if (cluster.node().readyTerm() != 0) {
+      change = withRoles(change, members);
+    }
+    if (!isChanging && !change.steps().isEmpty()) {
+      isChanging = true;
+      cluster
+          .dispatcher()
+          .then(
+              cluster.node().requestMembershipChange(change),
+              (next, failure) -> isChanging = false);
+    }
+  }
+
+  /**
+   * Removes a removed host, gives its vote to a learner, and grows a small catalog to three voters.
+   */
+  private MembershipChange withRoles(MembershipChange change, Membership members) {
+    Optional<Long> spare =
+        cluster.node().status().progress().stream()
+            .filter(Status.PeerProgress::active)
+            .map(Status.PeerProgress::id)
+            .filter(id -> members.learners().contains(id) && !catalog.removed.contains(id))
+            .min(Comparator.comparing(catalog.draining::contains));
+    for (long id : catalog.removed) {
+      if (members.contains(id)) {
+        return members.isVoter(id) && spare.isPresent()
+            ? change.promote(spare.get()).remove(id)
+            : change.remove(id);
+      }
+    }
+    // A voter that is being repaired is a learner for a while, and gets its vote back.
+    long voters =
+        members.members().stream()
+            .filter(each -> members.isVoter(each.id()) || each.autoPromote())
+            .count();
+    boolean grows =
+        voters < MIN_VOTERS
+            && cluster.hostIds().stream().filter(cluster.host()::isReachable).count() >= MIN_VOTERS;
+    return grows && spare.isPresent() ? change.promote(spare.get()) : change;
+  }
+
+  private void maybeStartMove() {
+    if (isStartingMove || cluster.node().readyTerm() == 0) {
+      return;
+    }
+    for (long host : catalog.draining) {
+      Change.Move move = nextMove(host);
+      if (move != null) {
+        isStartingMove = true;
+        cluster
+            .dispatcher()
+            .then(
+                cluster.client().propose(new Change.DrainMove(move)),
+                (applied, failure) -> {
+                  isStartingMove = false;
+                  if (failure == null && applied.value().refusal().isEmpty()) {
+                    maybeStartMove();
+                  }
+                });
+        return;
+      }
+    }
+  }
+
+  private Change.@Nullable Move nextMove(long host) {
+    if (catalog.moving.stream().filter(id -> catalog.known(id).move().from() == host).count()
+        >= MAX_MOVES) {
+      return null;
+    }
+    for (long id : catalog.shardsOf(host)) {
+      Placement shard = catalog.known(id);
+      if (shard.phase() == Phase.READY && cluster.hasQuorum(shard.replicas())) {
+        Optional<Long> target =
+            cluster
+                .targetsFor(shard)
+                .filter(cluster.host()::isReachable)
+                .min(Comparator.comparingInt(each -> catalog.shardsOf(each).size()));
+        if (target.isPresent()) {
+          return new Change.Move(id, host, target.get());
+        }
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.shard.Shards.Replica;
+import dev.balsa.raft.spi.StateMachine;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes this host's replicas follow the catalog. Each shard has at most one step in flight. The
+ * next is derived from the catalog and the replica alone, so a restart continues where a crash left
+ * off.
+ *
+ * <p><b>Threads.</b> A step of the {@link Dispatcher}, but for {@link #serving}.
+ */
+@NullMarked
+final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Dispatcher.Follower {
+  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final int MAX_STEPS = 512;
+
+  /**
+   * How long a step fails before that is reported, and the time between reports and between starts.
+   */
+  private static final long PATIENCE_MILLIS = 2_000;
+
+  private static final int MAX_PROBLEM_LENGTH = 500;
+
+  /** The replicas that take requests. For any thread. */
+  final Map<Long, Replica<R, M>> serving = new ConcurrentHashMap<>();
+
+  private final Cluster cluster;
+  private final RaftHost host;
+  private final LongFunction<M> machines;
+  private final Consumer<Replica<R, M>> onStart;
+  private final Set<Long> stored;
+  private final Map<Long, Replica<R, M>> running = new HashMap<>();
+  private final Map<Long, Failure> failures = new HashMap<>();
+  private final Set<Long> due = new LinkedHashSet<>();
+  private final Set<Long> unfinished = new TreeSet<>();
+  private final Set<Long> inFlight = new TreeSet<>();
+  private int version = 1;
+  private boolean isReading;
+
+  /**
+   * Whether the catalog has caught up since the start. Until then it replays old placements, and
+   * following them would delete a replica that has since moved back, or found a shard twice.
+   */
+  private boolean isCurrent;
+
+  private record Failure(String problem, long at, long reportAt) {}
+
+  LocalReplicas(Cluster cluster, LongFunction<M> machines, Consumer<Replica<R, M>> onStart) {
+    this.cluster = cluster;
+    this.host = cluster.host();
+    this.machines = machines;
+    this.onStart = onStart;
+    this.stored = new TreeSet<>(host.storedGroups());
+  }
+
+  @Override
+  public int run(Set<Long> changedShards, boolean isPoll) {
+    if (!isCurrent && !isReading && isPoll) {
+      isReading = true;
+      cluster
+          .dispatcher()
+          .then(
+              cluster.node().readIndex(),
+              (index, failure) -> {
+                isReading = false;
+                isCurrent = failure == null;
+                due.addAll(unfinished);
+              });
+    }
+    if (version != cluster.node().applicationVersion()) {
+      version = cluster.node().applicationVersion();
+      due.addAll(cluster.catalog().shardsOf(cluster.self()));
+    }
+    changedShards.forEach(this::updateServing);
+    due.addAll(changedShards);
+    if (isPoll) {
+      due.addAll(unfinished);
+    }
+    while (!due.isEmpty() && inFlight.size() < MAX_STEPS) {
+      long id = due.iterator().next();
+      due.remove(id);
+      if (!inFlight.contains(id)) {
+        advance(id, cluster.catalog().known(id));
+      }
+    }
+    return unfinished.size();
+  }
+
+  private void updateServing(long id) {
+    Placement shard = cluster.catalog().known(id);
+    Replica<R, M> replica = running.get(id);
+    if (replica != null
+        && shard.phase() != Phase.CREATING
+        && shard.servers().contains(cluster.self())) {
+      serving.put(id, replica);
+    } else {
+      serving.remove(id);
+    }
+  }
+
+  /** Why this host's replica cannot serve; empty if it can, or is still starting. */
+  String problemOf(long id) {
+    Replica<R, M> replica = running.get(id);
+    if (replica == null) {
+      Failure failure = failures.get(id);
+      return failure == null ? "" : failure.problem();
+    }
+    NodeState state = replica.node().state();
+    return state == NodeState.FAILED || state == NodeState.STOPPED
+        ? "the replica on host "
+            + cluster.self()
+            + " is "
+            + state
+            + "; see that host's log, and restart it"
+        : "";
+  }
+
+  private void advance(long id, Placement shard) {
+    boolean isSettled =
+        !shard.hosts().contains(cluster.self())
+            || (running.containsKey(id)
+                && shard.phase() == Phase.READY
+                && shard.version() >= version);
+    if (isSettled && !shard.obsolete().containsKey(cluster.self())) {
+      unfinished.remove(id);
+      failures.remove(id);
+      return;
+    }
+    unfinished.add(id);
+    CompletableFuture<?> step;
+    try {
+      step = nextStep(id, shard);
+    } catch (RuntimeException | LinkageError e) {
+      step = CompletableFuture.failedFuture(e);
+    }
+    if (step != null) {
+      inFlight.add(id);
+      cluster
+          .dispatcher()
+          .then(
+              step,
+              (done, failure) -> {
+                inFlight.remove(id);
+                if (failure == null) {
+                  failures.remove(id);
+                  due.add(id);
+                } else {
+                  onFailure(id, shard, failure);
+                }
+              });
+    }
+  }
+
+  /** Null if the next step is another host's, or has to wait. */
+  private @Nullable CompletableFuture<?> nextStep(long id, Placement shard) {
+    Long obsoleteBy = shard.obsolete().get(cluster.self());
+    Replica<R, M> replica = running.get(id);
+    if (obsoleteBy != null) {
+      return isCurrent ? delete(id, obsoleteBy) : null;
+    }
+    if (replica == null) {
+      Failure last = failures.get(id);
+      boolean isPausing =
+          last != null && cluster.dispatcher().millis() - last.at() < PATIENCE_MILLIS;
+      // A stored replica need not wait for the catalog to have a quorum.
+      return (isCurrent || stored.contains(id)) && !isPausing ? start(id, shard) : null;
+    }
+    if (!isCurrent) {
+      return null;
+    }
+    String problem = problemOf(id);
+    return problem.isEmpty()
+        ? new ShardSteps(cluster, shard, replica).next()
+        : CompletableFuture.failedFuture(new IllegalStateException(problem));
+  }
+
+  private CompletableFuture<?> delete(long id, long operation) {
+    running.remove(id);
+    serving.remove(id);
+    stored.remove(id);
+    // Forced, because a replica that was down has not seen its removal. The catalog is the proof.
+    return host.forceDeleteGroup(id)
+        .thenCompose(done -> cluster.report(new Change.Cleaned(id, operation, cluster.self())));
+  }
+
+  private CompletableFuture<?> start(long id, Placement shard) {
+    M machine = machines.apply(id);
+    Members members = Members.none();
+    for (long each : shard.replicas()) {
+      members = members.and(each, Members.sharedAddress(each), "");
+    }
+    CompletableFuture<RaftNode<Applied<R>>> started;
+    if (shard.phase() == Phase.CREATING && !stored.contains(id)) {
+      started = host.groupAsync(id, machine, members);
+    } else if (shard.phase() == Phase.JOINING && shard.move().to() == cluster.self()) {
+      started = host.rejoinAsync(id, machine, members);
+    } else {
+      // Also for a founder that was down or has lost its disk: the shard may hold data by now.
+      started = host.joinAsync(id, machine, members);
+    }
+    return started.thenAcceptAsync(
+        node -> {
+          Replica<R, M> replica = new Replica<>(node, machine);
+          running.put(id, replica);
+          updateServing(id);
+          try {
+            onStart.accept(replica);
+          } catch (RuntimeException e) {
+            LOG.error("shard {}: the onStart callback threw", id, e);
+          }
+        },
+        cluster.dispatcher()::execute);
+  }
+
+  private void onFailure(long id, Placement shard, Throwable cause) {
+    String text =
+        ("host "
+                + cluster.self()
+                + ": "
+                + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+            .replaceAll("\\p{Cc}", " ");
+    String problem =
+        text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH)).replaceAll("\\p{Cs}", "?");
+    long now = cluster.dispatcher().millis();
+    Failure last = failures.get(id);
+    long reportAt = last == null ? now + PATIENCE_MILLIS : last.reportAt();
+    if (now >= reportAt && !problem.equals(shard.problem())) {
+      reportAt = now + 5 * PATIENCE_MILLIS;
+      LOG.warn("shard {} waits in phase {}: {}", id, shard.phase(), problem);
+      var unused =
+          cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
+    }
+    failures.put(id, new Failure(problem, now, reportAt));
+  }
+}

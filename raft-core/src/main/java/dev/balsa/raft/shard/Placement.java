@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The catalog's row for one shard. It is stored with a derived codec, so its components cannot
+ * change.
+ *
+ * @param operation the catalog index at which the latest operation began. Reports name it, so that
+ *     a late one is ignored
+ * @param move the latest move, also after it has ended
+ * @param obsolete the hosts that must delete their replica, each with the operation that decided it
+ */
+@NullMarked
+record Placement(
+    long operation,
+    Phase phase,
+    List<Long> replicas,
+    Move move,
+    Map<Long, Long> obsolete,
+    int version,
+    String problem) {
+  /** {@code incarnation} is the target's, and 0 until it has started its replica. */
+  record Move(long from, long to, long incarnation) {
+    static final Move NONE = new Move(0, 0, 0);
+  }
+
+  boolean isMoving() {
+    return phase != Phase.CREATING && phase != Phase.READY && phase != Phase.DELETED;
+  }
+
+  boolean hasMoved(long from, long to) {
+    return replicas.contains(to) && !replicas.contains(from);
+  }
+
+  /** The hosts that run a replica. */
+  List<Long> hosts() {
+    return isMoving() ? Stream.concat(replicas.stream(), Stream.of(move.to)).toList() : replicas;
+  }
+
+  /** The hosts that take requests. The source stops early, so that its last requests can finish. */
+  List<Long> servers() {
+    return phase == Phase.REMOVING ? afterMove() : replicas;
+  }
+
+  List<Long> afterMove() {
+    return replicas.stream().map(host -> host == move.from ? move.to : host).sorted().toList();
+  }
+
+  Placement in(Phase next) {
+    return with(operation, next, move);
+  }
+
+  Placement with(long nextOperation, Phase next, Move nextMove) {
+    return new Placement(nextOperation, next, replicas, nextMove, obsolete, version, "");
+  }
+
+  Placement withStatus(int nextVersion, String nextProblem) {
+    return new Placement(operation, phase, replicas, move, obsolete, nextVersion, nextProblem);
+  }
+
+  /** Ends the operation. Replicas on hosts other than {@code kept} become obsolete. */
+  Placement ended(Phase next, List<Long> kept) {
+    Map<Long, Long> more = new TreeMap<>(obsolete);
+    hosts().stream()
+        .filter(host -> !kept.contains(host))
+        .forEach(host -> more.put(host, operation));
+    return new Placement(operation, next, kept, move, more, version, "");
+  }
+
+  Placement withoutObsolete(long host) {
+    Map<Long, Long> rest = new TreeMap<>(obsolete);
+    rest.remove(host);
+    return new Placement(operation, phase, replicas, move, rest, version, "");
+  }
+}

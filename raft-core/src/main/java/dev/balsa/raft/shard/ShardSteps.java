@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.StateMachine;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps of an operation that a running replica takes, as the shard's leader or as a move's
+ * target.
+ *
+ * <p><b>Threads.</b> Begun by a step of the {@link Dispatcher}, and continued on any thread.
+ */
+@NullMarked
+final class ShardSteps {
+  private final Cluster cluster;
+  private final Placement shard;
+  private final RaftNode<?> node;
+  private final StateMachine<?> machine;
+  private final long id;
+
+  ShardSteps(Cluster cluster, Placement shard, Shards.Replica<?, ?> replica) {
+    this.cluster = cluster;
+    this.shard = shard;
+    this.node = replica.node();
+    this.machine = replica.machine();
+    this.id = node.group();
+  }
+
+  /** Null if the next step is another host's. */
+  @Nullable CompletableFuture<?> next() {
+    Status status = node.status();
+    boolean isTarget = shard.move().to() == cluster.self();
+    boolean leads = node.readyTerm() != 0;
+    if (leads
+        && (shard.phase() == Phase.CREATING
+            || shard.version() < cluster.node().applicationVersion())) {
+      return serve(status);
+    }
+    if (shard.phase() == Phase.JOINING) {
+      return isTarget
+          ? cluster.report(new Change.Joined(id, shard.operation(), node.self().incarnation()))
+          : null;
+    }
+    if (shard.phase() == Phase.CATCHING_UP && status.membership().isVoter(shard.move().to())) {
+      return isTarget ? reportPromotion() : null;
+    }
+    return leads && shard.isMoving() && isCommitted(status) ? reconfigure(status) : null;
+  }
+
+  private static boolean isCommitted(Status status) {
+    return status.membership().id().index() <= status.hardState().commit();
+  }
+
+  /** Raises the shard to the catalog's version. That needs no poll: every host has confirmed it. */
+  private @Nullable CompletableFuture<?> serve(Status status) {
+    int version = cluster.node().applicationVersion();
+    if (node.applicationVersion() >= version) {
+      return cluster.report(new Change.Serving(id, shard.operation(), node.applicationVersion()));
+    }
+    if (!isCommitted(status)) {
+      return null;
+    }
+    return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
+        ? node.raiseFeatureLevel()
+        : node.propose(machine.machineControl().orElseThrow().versionEntry(version));
+  }
+
+  private CompletableFuture<?> reportPromotion() {
+    // The read proves that the state has arrived, and that this is not a replayed configuration of
+    // an earlier stay.
+    return node.readIndex()
+        .thenCompose(
+            index ->
+                onlyIf(
+                    node.status().membership().isVoter(cluster.self()),
+                    () -> cluster.report(new Change.Promoted(id, shard.operation()))));
+  }
+
+  /**
+   * A lagging host could redo a move that has since been reversed, and a deposed leader could
+   * report a configuration that is out of date. So both the operation and the configuration are
+   * confirmed by linearizable reads, and a change names the configuration that it expects.
+   */
+  private CompletableFuture<?> reconfigure(Status before) {
+    return cluster
+        .node()
+        .read(() -> cluster.catalog().known(id))
+        .thenCompose(current -> node.readIndex().thenApply(index -> current))
+        .thenCompose(
+            current -> {
+              Status now = node.status();
+              boolean isConfirmed =
+                  current.operation() == shard.operation()
+                      && current.phase() == shard.phase()
+                      && node.readyTerm() == before.hardState().term()
+                      && now.membership().id().equals(before.membership().id());
+              return onlyIf(isConfirmed, () -> nextChange(now));
+            });
+  }
+
+  private CompletableFuture<?> nextChange(Status status) {
+    Membership members = status.membership();
+    MembershipChange change = MembershipChange.none().expecting(members.id());
+    long from = shard.move().from();
+    long to = shard.move().to();
+    if (!members.contains(from) && members.contains(to) && shard.phase() != Phase.CATCHING_UP) {
+      return cluster.report(new Change.MoveEnded(id, shard.operation(), true));
+    }
+    if (shard.phase() == Phase.CANCELLING) {
+      return members.contains(to)
+          ? node.changeMembership(change.remove(to))
+          : cluster.report(new Change.MoveEnded(id, shard.operation(), false));
+    }
+    if (!members.contains(to)) {
+      return node.changeMembership(
+          change.addLearner(
+              Member.of(to, Members.sharedAddress(to)).bound(shard.move().incarnation())));
+    }
+    if (members.isVoter(to)) {
+      return node.changeMembership(change.remove(from));
+    }
+    return node.changeMembership(change.promote(to))
+        .exceptionally(
+            failure -> {
+              long match =
+                  status.progress().stream()
+                      .filter(peer -> peer.id() == to)
+                      .mapToLong(Status.PeerProgress::match)
+                      .sum();
+              throw new IllegalStateException(
+                  "host %s is at index %s of %s, and is not promoted yet (%s)"
+                      .formatted(to, match, status.last().index(), failure.getMessage()));
+            });
+  }
+
+  private static CompletableFuture<Boolean> onlyIf(
+      boolean condition, Supplier<CompletableFuture<?>> step) {
+    return condition
+        ? step.get().thenApply(result -> true)
+        : CompletableFuture.completedFuture(false);
+  }
+}

@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.ShardException.Reason;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Places shards on hosts. Each shard is a Raft group with a typed state machine. A catalog group,
+ * which every host replicates, stores the hosts and the wanted placement, and every host makes its
+ * replicas follow it.
+ *
+ * <p>All calls work on any host. An operation that the catalog has accepted continues through
+ * crashes, also of the caller's host, and is safe to repeat: the repeat waits for the same
+ * operation. Its future has no time limit; {@link #info} shows the progress. Futures fail with
+ * {@link ShardException} or {@link dev.balsa.raft.node.RefusedException} if the call had no effect,
+ * and otherwise with {@link dev.balsa.raft.node.OutcomeUnknownException}.
+ *
+ * <p>It stops with its host. Do not stop, delete or reconfigure a shard's group yourself.
+ *
+ * <p><b>Threads.</b> Safe for any thread. Futures complete as those of {@link RaftNode} do, so
+ * their callbacks must not block.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <M> the type of the state machines
+ */
+@NullMarked
+public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
+  /**
+   * The catalog's group id. Shard ids are 1 or more and below it; give groups of your own higher
+   * ids.
+   */
+  public static final long CATALOG_GROUP = 1_000_000_000_000_000_000L;
+
+  private final Codec<C> commands;
+  private final Cluster cluster;
+  private final LocalReplicas<R, M> replicas;
+  private final Administration administration;
+
+  /**
+   * This host's replica of a shard. Read the machine only in a query or callback of the node.
+   *
+   * @param <R> the type of the results
+   * @param <M> the type of the state machine
+   * @param node its Raft member; {@code node.group()} is the shard's id
+   * @param machine its state machine
+   */
+  public record Replica<R, M extends StateMachine<Applied<R>>>(
+      RaftNode<Applied<R>> node, M machine) {}
+
+  private Shards(Codec<C> commands, Cluster cluster, LocalReplicas<R, M> replicas) {
+    this.commands = commands;
+    this.cluster = cluster;
+    this.replicas = replicas;
+    this.administration = new Administration(cluster);
+  }
+
+  /**
+   * Begins to set up the shards of a host.
+   *
+   * @param machines returns a new typed state machine for a shard id, at each start of a replica;
+   *     must not block
+   */
+  public static <C, R, M extends StateMachine<Applied<R>>> Builder<C, R, M> on(
+      RaftHost host, Codec<C> commands, LongFunction<M> machines) {
+    return new Builder<>(host, commands, machines);
+  }
+
+  /** A client of this host's replica. Each of its calls can also fail as {@link #replica} does. */
+  public TypedClient<C, R> client(long shard) {
+    return TypedClient.ofLookup(commands, () -> replica(shard).thenApply(Replica::node));
+  }
+
+  /**
+   * A linearizable read on this host's replica, as {@link RaftNode#read}. It can also fail as
+   * {@link #replica} does.
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> read(long shard, Function<M, T> query) {
+    return replica(shard)
+        .thenCompose(replica -> replica.node().read(() -> query.apply(replica.machine())));
+  }
+
+  /**
+   * This host's replica: at once if it serves, and otherwise after up to a request timeout for it
+   * to start. Fails with {@code NOT_HERE}, which names the hosts to use instead, or with {@code
+   * UNKNOWN_SHARD} or {@code DELETED}.
+   */
+  public CompletableFuture<Replica<R, M>> replica(long shard) {
+    Replica<R, M> replica = serving(shard);
+    if (replica != null) {
+      return CompletableFuture.completedFuture(replica);
+    }
+    return cluster
+        .dispatcher()
+        .begin(
+            task ->
+                cluster
+                    .dispatcher()
+                    .then(
+                        cluster.node().readIndex(),
+                        (index, failure) -> {
+                          // Without a catalog quorum, the last known placement is better than none.
+                          if (failure != null && !cluster.catalog().shards.containsKey(shard)) {
+                            task.result.completeExceptionally(failure);
+                            return;
+                          }
+                          BooleanSupplier timeout = cluster.timeout();
+                          task.await(
+                              shard,
+                              () ->
+                                  serving(shard) != null
+                                      || !cluster
+                                          .catalog()
+                                          .live(shard)
+                                          .servers()
+                                          .contains(cluster.self())
+                                      || !replicas.problemOf(shard).isEmpty()
+                                      || timeout.getAsBoolean(),
+                              () -> task.result.complete(servingOrRedirect(shard)));
+                        }));
+  }
+
+  private @Nullable Replica<R, M> serving(long shard) {
+    Replica<R, M> replica = replicas.serving.get(shard);
+    return replica != null && replica.node().state() == NodeState.RUNNING ? replica : null;
+  }
+
+  private Replica<R, M> servingOrRedirect(long shard) {
+    Replica<R, M> replica = serving(shard);
+    if (replica != null) {
+      return replica;
+    }
+    Placement placement = cluster.catalog().live(shard);
+    if (placement.phase() == Phase.CREATING && replicas.problemOf(shard).isEmpty()) {
+      throw new ShardException(
+          Reason.BUSY,
+          "shard "
+              + shard
+              + " is still being created on hosts "
+              + placement.replicas()
+              + "; try again");
+    }
+    List<Long> others = placement.servers().stream().filter(id -> id != cluster.self()).toList();
+    String problem = replicas.problemOf(shard);
+    throw new ShardException(
+        Reason.NOT_HERE,
+        "host %s does not serve shard %s%s; use one of hosts %s"
+            .formatted(
+                cluster.self(), shard, problem.isEmpty() ? "" : " (" + problem + ")", others),
+        cluster.describeHosts(others).stream()
+            .sorted(Comparator.comparing(host -> !host.isReachable()))
+            .toList());
+  }
+
+  /**
+   * Creates a shard with a voting replica on each of these hosts, of which a majority must be
+   * reachable. Completes when it serves. A group with this id that these hosts have stored, and do
+   * not run, becomes the shard, with its data.
+   */
+  public CompletableFuture<ShardInfo> create(long shard, Set<Long> hosts) {
+    return administration.create(shard, List.copyOf(new TreeSet<>(hosts)));
+  }
+
+  /**
+   * Moves one replica while the shard serves. The source may be down; the target and a quorum of
+   * the shard must be reachable. Completes when the target votes and the source is removed, after
+   * waiting up to a request timeout for a reachable source to delete its replica. A shard has one
+   * move at a time.
+   */
+  public CompletableFuture<ShardInfo> move(long shard, long from, long to) {
+    return administration.move(new Change.Move(shard, from, to));
+  }
+
+  /**
+   * Takes back the shard's move, if it has one. A move that has already removed its source finishes
+   * instead.
+   */
+  public CompletableFuture<ShardInfo> cancelMove(long shard) {
+    return administration.cancelMove(shard);
+  }
+
+  /**
+   * Deletes a shard <b>and its data</b>. Waits up to a request timeout for the reachable hosts; the
+   * others delete their replicas when they return.
+   */
+  public CompletableFuture<ShardInfo> delete(long shard) {
+    return administration.delete(shard);
+  }
+
+  /** One shard, also a deleted one, by a linearizable read. */
+  public CompletableFuture<ShardInfo> info(long shard) {
+    return query(() -> cluster.describe(shard));
+  }
+
+  /** The shards that are not deleted, ascending by id, by a linearizable read. */
+  public CompletableFuture<List<ShardInfo>> list() {
+    return query(
+        () ->
+            cluster.catalog().shards.keySet().stream()
+                .map(cluster::describe)
+                .filter(shard -> shard.phase() != Phase.DELETED)
+                .toList());
+  }
+
+  /** The hosts, ascending by id. */
+  public CompletableFuture<List<HostInfo>> hosts() {
+    return query(() -> cluster.describeHosts(cluster.hostIds()));
+  }
+
+  private <T> CompletableFuture<T> query(Supplier<T> query) {
+    return administration.whenCurrent(task -> task.result.complete(query.get()));
+  }
+
+  /**
+   * Admits a host with a never-used id at its peer address. Start it with {@code join}, before or
+   * after this call. It gets no replicas by itself.
+   */
+  public CompletableFuture<@Nullable Void> addHost(long host, String address) {
+    return administration.addHost(host, address);
+  }
+
+  /** Changes a host's peer address, for all shards at once. Then restart the host there. */
+  public CompletableFuture<@Nullable Void> setAddress(long host, String address) {
+    return administration.setAddress(host, address);
+  }
+
+  /**
+   * Moves all replicas off a host, eight at a time, each to the reachable host with the fewest. The
+   * host may be down, and takes no new replicas afterwards. {@link #hosts} shows how many are left.
+   */
+  public CompletableFuture<@Nullable Void> drain(long host) {
+    return administration.drain(host);
+  }
+
+  /** Lets a host take replicas again. Moves that have begun continue. */
+  public CompletableFuture<@Nullable Void> cancelDrain(long host) {
+    return administration.cancelDrain(host);
+  }
+
+  /**
+   * Removes a host that has no replicas, for good. If it votes in the catalog, another host takes
+   * its vote.
+   */
+  public CompletableFuture<@Nullable Void> removeHost(long host) {
+    return administration.removeHost(host);
+  }
+
+  /**
+   * Raises the application version of all shards, later ones included. Refused as {@link
+   * RaftNode#raiseApplicationVersion} is, unless every host answers and {@linkplain
+   * Builder#supportedVersion supports} it. Completes when every shard uses it.
+   */
+  public CompletableFuture<@Nullable Void> raiseVersion(int version) {
+    return administration.raiseVersion(version);
+  }
+
+  /**
+   * The catalog's node, for its status, feature level, application version and {@code
+   * terminated()}. Do not propose to it.
+   */
+  public RaftNode<?> catalog() {
+    return cluster.node();
+  }
+
+  /**
+   * The settings of {@link Shards}. For one thread at a time.
+   *
+   * @param <C> the type of the commands
+   * @param <R> the type of their results
+   * @param <M> the type of the state machines
+   */
+  public static final class Builder<C, R, M extends StateMachine<Applied<R>>> {
+    private final RaftHost host;
+    private final Codec<C> commands;
+    private final LongFunction<M> machines;
+    private Consumer<Replica<R, M>> onStart = replica -> {};
+    private int supportedVersion = 1;
+    private String clientAddress = "";
+    private @Nullable Members founders;
+
+    private Builder(RaftHost host, Codec<C> commands, LongFunction<M> machines) {
+      this.host = Objects.requireNonNull(host, "host");
+      this.commands = Objects.requireNonNull(commands, "commands");
+      this.machines = Objects.requireNonNull(machines, "machines");
+    }
+
+    /**
+     * The highest application version that this host's state machines run; at least 1, by default
+     * 1.
+     */
+    public Builder<C, R, M> supportedVersion(int version) {
+      if (version < 1) {
+        throw new IllegalArgumentException(
+            "supportedVersion must be at least 1, but is " + version);
+      }
+      supportedVersion = version;
+      return this;
+    }
+
+    /**
+     * Where this host serves clients, for redirects; see {@link Member#withClientAddress}. By
+     * default the stored one stays.
+     */
+    public Builder<C, R, M> clientAddress(String address) {
+      clientAddress = Member.of(1, "").withClientAddress(address).clientAddress().orElse("");
+      return this;
+    }
+
+    /**
+     * Called when a replica has started on this host, perhaps before {@link #start} returns. It
+     * must not block; an exception is logged.
+     */
+    public Builder<C, R, M> onStart(Consumer<Replica<R, M>> callback) {
+      onStart = Objects.requireNonNull(callback, "callback");
+      return this;
+    }
+
+    /**
+     * The hosts that found the catalog; any other host joins through them. Needed for a host from
+     * {@link RaftHost#manualBuilder}. By default the host's own {@code bootstrap} or {@code join}
+     * applies.
+     */
+    public Builder<C, R, M> founders(Members members) {
+      founders = members;
+      return this;
+    }
+
+    /**
+     * Starts this host's replica of the catalog, blocking as {@link RaftHost#group} does. The
+     * shards' replicas start in the background.
+     *
+     * @throws IOException if the catalog cannot be read, or uses a higher application version than
+     *     this host supports
+     */
+    public Shards<C, R, M> start() throws IOException {
+      Catalog catalog = new Catalog(supportedVersion);
+      RaftNode<Applied<Change.Outcome>> node;
+      if (founders == null) {
+        node = host.group(CATALOG_GROUP, catalog);
+      } else if (founders.addresses().containsKey(host.self().id())) {
+        node = host.group(CATALOG_GROUP, catalog, founders);
+      } else {
+        node = host.join(CATALOG_GROUP, catalog, founders);
+      }
+      Cluster cluster = new Cluster(host, catalog, node, new Dispatcher(catalog, node));
+      LocalReplicas<R, M> replicas =
+          new LocalReplicas<>(
+              cluster, id -> checked(machines.apply(id), catalog.supportedVersion()), onStart);
+      cluster.dispatcher().start(List.of(replicas, new HostSteps(cluster, clientAddress)));
+      return new Shards<>(commands, cluster, replicas);
+    }
+
+    /** A raise trusts the host's version, and would stop a machine that runs less. */
+    private M checked(M machine, int stated) {
+      int supported = machine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      if (supported < stated) {
+        throw new IllegalArgumentException(
+            "Shards.Builder.supportedVersion is %s, but %s supports version %s; make them equal"
+                .formatted(stated, machine.getClass().getName(), supported));
+      }
+      return machine;
+    }
+  }
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.service.Applied;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+
+/** Four hosts in memory, run by hand. Hosts 1 to 3 found the cluster and hold shard 7. */
+final class Hosts {
+  static final long SHARD = 7;
+  static final Set<Long> FIRST = Set.of(1L, 2L, 3L);
+  private static final long START_MILLIS = 1_800_000_000_000L;
+
+  final MemoryNetwork network = MemoryNetwork.turnedByHand();
+  final Map<Long, RaftHost> running = new TreeMap<>();
+
+  /** The errors of each host's clocks, in milliseconds. */
+  final Map<Long, Long> wallErrors = new TreeMap<>();
+
+  final Map<Long, Long> monotonicErrors = new TreeMap<>();
+
+  final Map<Long, Integer> versions = new TreeMap<>();
+  final Map<Long, String> addresses = new TreeMap<>();
+  final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
+  int featureLevel = RaftHost.supportedFeatureLevel();
+  private final Map<Long, Shards<Leases.Command, Long, Leases>> shards = new TreeMap<>();
+  private final Map<Long, MemoryTransport> transports = new TreeMap<>();
+  private long millis;
+
+  Hosts begin() {
+    LongStream.rangeClosed(1, 4).forEach(this::start);
+    await(on(1).addHost(4, "m4"));
+    await(on(4).create(SHARD, FIRST));
+    run(1_000);
+    return this;
+  }
+
+  long trueTime() {
+    return START_MILLIS + millis;
+  }
+
+  void start(long id) {
+    NanoClock clock =
+        new NanoClock() {
+          @Override
+          public long nanoTime() {
+            return (millis + monotonicErrors.getOrDefault(id, 0L)) * 1_000_000;
+          }
+
+          @Override
+          public long epochMillis() {
+            return trueTime() + wallErrors.getOrDefault(id, 0L);
+          }
+        };
+    transports.put(id, network.transport(addresses.getOrDefault(id, "m" + id)));
+    if (featureLevel < RaftHost.supportedFeatureLevel()) {
+      transports.get(id).reportFeatureLevel(featureLevel);
+    }
+    RaftHost host =
+        RaftHost.manualBuilder(clock)
+            .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
+            .transport(transports.get(id))
+            .options(options -> options.trailingEntries(0).repair(true))
+            .build();
+    int version = versions.getOrDefault(id, 1);
+    try {
+      shards.put(
+          id,
+          Shards.on(host, Leases.COMMANDS, shard -> new Leases(version))
+              .founders(Members.of("1=m1", "2=m2", "3=m3"))
+              .supportedVersion(version)
+              .clientAddress("http://h" + id)
+              .start());
+      host.start();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    running.put(id, host);
+  }
+
+  void crash(long id) {
+    transports.get(id).close();
+    running.remove(id);
+    disks.put(id, disks.get(id).reopen());
+  }
+
+  void restart(long id) {
+    crash(id);
+    start(id);
+  }
+
+  void deploy(long id, int version) {
+    versions.put(id, version);
+    restart(id);
+    run(3_000);
+  }
+
+  Shards<Leases.Command, Long, Leases> on(long id) {
+    return shards.get(id);
+  }
+
+  RaftNode<Applied<Long>> node(long id) {
+    return await(on(id).replica(SHARD)).node();
+  }
+
+  long leader() {
+    Supplier<Optional<Long>> leader =
+        () ->
+            running.keySet().stream()
+                .filter(
+                    id ->
+                        running
+                            .get(id)
+                            .find(SHARD)
+                            .filter(node -> node.readyTerm() > 0)
+                            .isPresent())
+                .findFirst();
+    runUntil(() -> leader.get().isPresent());
+    return leader.get().orElseThrow();
+  }
+
+  long propose(long id, Leases.Command command) {
+    return await(on(id).client(SHARD).propose(command)).value();
+  }
+
+  /** Delivers one message and runs every agent once; if nothing happens, 10 ms pass. */
+  void step() {
+    int work = network.deliverOne() ? 1 : 0;
+    for (RaftHost host : running.values()) {
+      for (Agent agent : host.agents()) {
+        work += agent.doWork();
+      }
+    }
+    millis += work == 0 ? 10 : 0;
+  }
+
+  void run(long forMillis) {
+    long end = millis + forMillis;
+    runUntil(() -> millis >= end);
+  }
+
+  /** Returns the number of steps. */
+  int runUntil(BooleanSupplier done) {
+    int steps = 0;
+    for (; !done.getAsBoolean(); steps++) {
+      if (steps == 100_000) {
+        throw new AssertionError("no progress at " + millis + " ms");
+      }
+      step();
+    }
+    return steps;
+  }
+
+  <T> T await(CompletableFuture<T> future) {
+    runUntil(future::isDone);
+    return future.join();
+  }
+
+  Throwable failureOf(CompletableFuture<?> future) {
+    return await(future.handle((value, failure) -> failure));
+  }
+
+  /** Checks the catalog, the shard's configuration, its state, and that no other host stores it. */
+  void assertPlaced(long total, List<Long> replicas) {
+    run(8_000);
+    assertThat(await(on(replicas.get(0)).info(SHARD)))
+        .returns(ShardInfo.Phase.READY, ShardInfo::phase)
+        .returns(replicas, ShardInfo::replicas);
+    running.forEach(
+        (id, host) -> {
+          assertThat(host.storedGroups().contains(SHARD))
+              .as("stored on host %s", id)
+              .isEqualTo(replicas.contains(id));
+          if (replicas.contains(id)) {
+            assertThat(await(on(id).<Long>read(SHARD, leases -> leases.total))).isEqualTo(total);
+            assertThat(node(id).status().membership().members())
+                .map(Member::id)
+                .isEqualTo(replicas);
+            assertThat(node(id).status().membership().learners().isEmpty()).isTrue();
+          }
+        });
+  }
+}

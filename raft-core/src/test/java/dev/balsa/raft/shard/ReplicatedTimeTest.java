@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static dev.balsa.raft.shard.Hosts.FIRST;
+import static dev.balsa.raft.shard.Hosts.SHARD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.node.RefusedException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ReplicatedTimeTest {
+  private static final long YEAR = Duration.ofDays(365).toMillis();
+
+  private final Hosts hosts = new Hosts();
+
+  private long assertTrueTime(long host) {
+    long before = hosts.trueTime();
+    long now = hosts.propose(host, new Leases.Grant(10 * YEAR));
+    assertThat(now).isBetween(before, hosts.trueTime());
+    return now;
+  }
+
+  private List<Long> fired(long host) {
+    return hosts.await(
+        hosts
+            .on(host)
+            .read(SHARD, leases -> leases.fired.stream().map(Instant::toEpochMilli).toList()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,1", "2,1", "3,1", "1,-1", "2,-1", "3,-1"})
+  void oneClockThatIsAYearOffChangesNothing(long host, long years) {
+    hosts.wallErrors.put(host, years * YEAR);
+    hosts.begin();
+    for (int round = 0; round < 3; round++) {
+      long next = hosts.leader() % 3 + 1;
+      assertTrueTime(next);
+      hosts.run(2_000);
+      assertTrueTime(hosts.leader());
+      hosts.await(hosts.node(hosts.leader()).transferLeadership(next));
+      hosts.run(500);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, -1})
+  void timeAdvancesWithOneWrongClockAndOneMemberDown(long years) {
+    hosts.begin();
+    long first = assertTrueTime(1);
+    long old = hosts.leader();
+    hosts.wallErrors.put(old % 3 + 1, years * YEAR);
+    hosts.crash(old);
+    long leader = hosts.leader();
+    hosts.run(20_000);
+    assertThat(hosts.propose(leader, new Leases.Grant(1)))
+        .isBetween(first + 20_000, hosts.trueTime());
+  }
+
+  @Test
+  void aJumpOfEitherOfTheLeadersClocksIsIgnored() {
+    hosts.begin();
+    assertTrueTime(1);
+    for (Map<Long, Long> errors : List.of(hosts.monotonicErrors, hosts.wallErrors)) {
+      errors.put(hosts.leader(), YEAR);
+      hosts.run(3_000);
+      assertTrueTime(1);
+    }
+  }
+
+  @Test
+  void timeGoesOnWhenAllClocksGoBack() {
+    hosts.begin();
+    long before = assertTrueTime(1);
+    for (long id = 1; id <= 3; id++) {
+      hosts.wallErrors.put(id, -YEAR);
+      hosts.restart(id);
+    }
+    hosts.leader();
+    hosts.run(2_000);
+    assertThat(hosts.propose(1, new Leases.Grant(1))).isBetween(before + 2_000, hosts.trueTime());
+  }
+
+  @Test
+  void aDeadlineFiresInAnIdleGroupWithOneEntry() {
+    hosts.begin();
+    long end = hosts.propose(1, new Leases.Grant(60_000)) + 60_000;
+    long last = hosts.node(1).status().last().index();
+    hosts.run(70_000);
+    assertThat(hosts.node(1).status().last().index()).isEqualTo(last + 1);
+    assertThat(fired(1)).hasSize(1).isEqualTo(fired(2)).isEqualTo(fired(3));
+    assertThat(fired(1).get(0)).isBetween(end, end + 200);
+  }
+
+  @Test
+  void aDeadlineThatPassedInAnOutageFiresOnceAfterARestore() {
+    hosts.begin();
+    long end = hosts.propose(1, new Leases.Grant(60_000)) + 60_000;
+    for (int round = 0; round < 2; round++) {
+      hosts.run(500);
+      for (long id = 1; id <= 3; id++) {
+        hosts.await(hosts.node(id).takeSnapshot());
+      }
+      FIRST.forEach(hosts::crash);
+      hosts.run(100_000);
+      LongStream.rangeClosed(1, 3).forEach(hosts::start);
+      hosts.run(5_000);
+      assertThat(fired(1)).hasSize(1).allMatch(at -> at >= end + 40_000);
+    }
+  }
+
+  @Test
+  void aBatchHasOneTimeEntryAndARetryKeepsItsResult() {
+    hosts.begin();
+    long leader = hosts.leader();
+    var client = hosts.on(leader).client(SHARD);
+    long last = hosts.node(leader).status().last().index();
+    var batch =
+        LongStream.range(0, 50)
+            .mapToObj(i -> client.proposeOnce("key" + i, new Leases.Grant(YEAR)))
+            .toList();
+    assertThat(hosts.await(batch.get(49)).index()).isEqualTo(last + 51);
+    hosts.run(5_000);
+    assertThat(hosts.await(client.proposeOnce("key0", new Leases.Grant(YEAR))).value())
+        .isEqualTo(batch.get(0).join().value());
+  }
+
+  @Test
+  void belowFeatureLevelTwoCommandsAreRefusedWithTheRemedy() {
+    hosts.featureLevel = 1;
+    hosts.begin();
+    for (long id = 1; id <= 3; id++) {
+      assertThat(hosts.failureOf(hosts.on(id).client(SHARD).propose(new Leases.Add(1))))
+          .isInstanceOf(RefusedException.class)
+          .hasMessageContainingAll("feature level 2", "raiseFeatureLevel");
+    }
+    assertThat(hosts.failureOf(hosts.on(1).raiseVersion(2)))
+        .hasMessageContaining("feature level 2");
+  }
+}
