@@ -138,11 +138,14 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   }
 
   private void advance(long id, Placement shard) {
+    Replica<R, M> replica = running.get(id);
     boolean isSettled =
         !shard.hosts().contains(cluster.self())
-            || (running.containsKey(id)
+            || (replica != null
                 && shard.phase() == Phase.READY
-                && shard.version() >= version);
+                && shard.version() >= version
+                && shard.replicas().stream()
+                    .allMatch(replica.node().status().membership()::contains));
     if (isSettled && !shard.obsolete().containsKey(cluster.self())) {
       unfinished.remove(id);
       failures.remove(id);

@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -55,7 +56,15 @@ final class ShardSteps {
     if (shard.phase() == Phase.CATCHING_UP && status.membership().isVoter(shard.move().to())) {
       return isTarget ? reportPromotion() : null;
     }
-    return leads && shard.isMoving() && isCommitted(status) ? reconfigure(status) : null;
+    boolean hasWork = shard.isMoving() || missingHost(status.membership()).isPresent();
+    return leads && hasWork && isCommitted(status) ? reconfigure(status) : null;
+  }
+
+  /** A host of the placement that an offline recovery has dropped, and that was added again. */
+  private Optional<Long> missingHost(Membership members) {
+    return shard.replicas().stream()
+        .filter(host -> !members.contains(host) && cluster.members().contains(host))
+        .findFirst();
   }
 
   private static boolean isCommitted(Status status) {
@@ -112,6 +121,11 @@ final class ShardSteps {
   private CompletableFuture<?> nextChange(Status status) {
     Membership members = status.membership();
     MembershipChange change = MembershipChange.none().expecting(members.id());
+    if (!shard.isMoving()) {
+      long missing = missingHost(members).orElseThrow();
+      return node.changeMembership(
+          change.addLearner(Member.of(missing, Members.sharedAddress(missing)).withAutoPromote()));
+    }
     long from = shard.move().from();
     long to = shard.move().to();
     if (!members.contains(from) && members.contains(to) && shard.phase() != Phase.CATCHING_UP) {

@@ -11,9 +11,11 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -299,5 +301,49 @@ class StoredFormatTest {
     }
     assertThat(now).isEqualTo(restamps ? 69_000 : 62_000);
     assertThat(((Total.Durable) log.machine).committed.rows()).containsOnlyKeys("00");
+  }
+
+  private static final class Alarm extends Total.Durable implements Timed, Versioned {
+    Alarm(Path file) {
+      super(file);
+    }
+
+    @Override
+    public int supportedVersion() {
+      return 3;
+    }
+
+    @Override
+    public Optional<Instant> nextDeadline() {
+      return total() == 0 ? Optional.of(Instant.ofEpochSecond(1, 1)) : Optional.empty();
+    }
+
+    @Override
+    public void onTime(Instant now) {
+      apply(now.toEpochMilli(), 0);
+    }
+  }
+
+  @Test
+  void timeAndVersionAreStoredWithTheDatabase() throws IOException {
+    assertEntry(new Operation.Time(2, 3), "01 0a 0000000000000002 0000000000000003");
+    assertEntry(new Operation.Version(3), "01 0b 00000003");
+    Alarm first = new Alarm(directory.resolve("db"));
+    Log log = new Log(first);
+    log.apply(new Operation.Time(5, 1000));
+    log.apply(new Operation.Version(3));
+    log.apply(new Operation.Version(2));
+    assertThat(first.committed.rows()).containsEntry("05", hex("00000000000003e8 00000003"));
+    first.flush().toCompletableFuture().join();
+    assertThatThrownBy(() -> durable().open(null))
+        .hasMessageContaining("uses application version 3");
+
+    Alarm second = new Alarm(first.file);
+    second.open(null);
+    assertThat(second.machineControl().orElseThrow().deadlineMillis()).isEqualTo(1001);
+    log.machine = second;
+    log.apply(new Operation.Time(1, 0));
+    log.apply(new Operation.Time(1, 0));
+    assertThat(second.total()).isEqualTo(1001);
   }
 }
