@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
@@ -86,18 +87,21 @@ final class Administration {
           }
           hosts.forEach(cluster::requireHost);
           boolean isNew = !catalog.shards.containsKey(id);
-          // Deleting the shard would delete that group's data.
-          if (isNew && (cluster.host().find(id).isPresent() || cluster.host().isDeleted(id))) {
+          RaftHost own = cluster.host();
+          if (isNew
+              && (own.find(id).isPresent()
+                  || own.isDeleted(id)
+                  || (!hosts.contains(cluster.self()) && own.storedGroups().contains(id)))) {
             throw Catalog.invalid(
-                "this host runs, or has deleted, a group "
+                "this host has, or has deleted, a group "
                     + id
-                    + " that is no shard; choose another id");
+                    + " that is no shard; choose another id, or, to adopt it, stop it and name its members");
           }
           whenReachable(
               task,
               id,
               hosts,
-              () -> !isNew || cluster.hasQuorum(hosts),
+              () -> !isNew || canFound(hosts),
               () ->
                   propose(
                       task,
@@ -108,6 +112,14 @@ final class Administration {
                               () -> catalog.live(id).phase() != Phase.CREATING,
                               () -> task.result.complete(cluster.describe(id)))));
         });
+  }
+
+  /** A founder that has never started would hold the shard at feature level 0. */
+  private boolean canFound(List<Long> hosts) {
+    return cluster.hasQuorum(hosts)
+        && (cluster.members().featureLevel() == 0
+            || cluster.unreachable(hosts).stream()
+                .allMatch(id -> cluster.requireHost(id).memberId().incarnation() != 0));
   }
 
   CompletableFuture<ShardInfo> move(Change.Move move) {
@@ -189,7 +201,7 @@ final class Administration {
           if (!isEnough.getAsBoolean() && timeout.getAsBoolean()) {
             throw new ShardException(
                 Reason.NO_QUORUM,
-                "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, and a move also needs its target; start them, or choose others"
+                "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, any that has never started, and a move's target; start them, or choose others"
                     .formatted(cluster.unreachable(hosts), hosts, cluster.self(), id));
           }
           return isEnough.getAsBoolean();
@@ -252,7 +264,15 @@ final class Administration {
         task -> {
           if (!catalog.removed.contains(host)) {
             cluster.requireHost(host);
-            List<Long> others = cluster.hostIds().stream().filter(id -> id != host).toList();
+            // A reachable learner can take the vote; the others do not count.
+            List<Long> others =
+                cluster.hostIds().stream()
+                    .filter(
+                        id ->
+                            id != host
+                                && (cluster.members().isVoter(id)
+                                    || cluster.host().isReachable(id)))
+                    .toList();
             if (!cluster.hasQuorum(others)) {
               throw new ShardException(
                   Reason.NO_QUORUM,
@@ -270,13 +290,9 @@ final class Administration {
                         Status status = cluster.node().status();
                         // A host may never see its own removal commit.
                         return !status.membership().contains(host)
-                            && (host == cluster.self() || isSettled(status));
+                            && (host == cluster.self() || Cluster.isCommitted(status));
                       }));
         });
-  }
-
-  private static boolean isSettled(Status status) {
-    return status.membership().id().index() <= status.hardState().commit();
   }
 
   CompletableFuture<@Nullable Void> addHost(long id, String address) {
@@ -339,7 +355,7 @@ final class Administration {
       Function<Membership, MembershipChange> plan) {
     Status status = cluster.node().status();
     MembershipChange change = plan.apply(status.membership()).expecting(status.membership().id());
-    if (change.steps().isEmpty() && isSettled(status)) {
+    if (change.steps().isEmpty() && Cluster.isCommitted(status)) {
       task.result.complete(null);
       return;
     }
@@ -347,7 +363,7 @@ final class Administration {
         change.steps().isEmpty()
             ? CompletableFuture.failedFuture(
                 new OutcomeUnknownException("the change is not committed yet"))
-            : cluster.node().requestMembershipChange(change);
+            : cluster.changeMembers(change);
     boolean wasUnknown = task.mayHaveEffect;
     task.mayHaveEffect = true;
     cluster

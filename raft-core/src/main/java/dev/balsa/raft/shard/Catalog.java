@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * The state machine that holds the wanted placement. The hosts and their addresses are its group's
  * members. Its application version is the one that all shards are raised to.
  *
- * <p><b>Threads.</b> Under its own lock, which the {@link Dispatcher} holds for all readers.
+ * <p><b>Threads.</b> The apply worker, which also runs the {@link Dispatcher}.
  */
 @NullMarked
 final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.State>
@@ -75,7 +75,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   @Override
-  protected synchronized Change.Outcome apply(Change change, long index) {
+  protected Change.Outcome apply(Change change, long index) {
     try {
       long operation = execute(change, index);
       onChange.run();
@@ -124,9 +124,17 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   private void create(long id, List<Long> hosts, long index) {
-    if (!shards.containsKey(id)) {
+    Placement old = shards.get(id);
+    // An adoption that named too few hosts is blocked, and can be corrected.
+    if (old == null
+        || (old.phase() == Phase.CREATING
+            && !old.problem().isEmpty()
+            && hosts.size() > old.replicas().size()
+            && hosts.containsAll(old.replicas()))) {
       hosts.forEach(this::requireTakesReplicas);
-      put(id, new Placement(index, Phase.CREATING, hosts, Placement.Move.NONE, Map.of(), 1, ""));
+      put(
+          id,
+          new Placement(index, Phase.CREATING, hosts, Placement.Move.NONE, Map.of(), false, 1, ""));
     } else if (!live(id).replicas().equals(hosts)) {
       throw invalid(
           "shard "
@@ -196,8 +204,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   private static Placement advanced(Placement shard, Change.Report report) {
     Phase phase = shard.phase();
     if (report instanceof Change.Serving serving) {
-      return shard
-          .in(phase == Phase.CREATING ? Phase.READY : phase)
+      return (phase == Phase.CREATING ? shard.created(serving.isAdopted()) : shard)
           .withStatus(Math.max(shard.version(), serving.version()), "");
     } else if (report instanceof Change.Joined joined && phase == Phase.JOINING) {
       Placement.Move move =
@@ -263,12 +270,12 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   @Override
-  protected synchronized State state() {
+  protected State state() {
     return new State(new TreeMap<>(shards), new TreeSet<>(draining), new TreeSet<>(removed));
   }
 
   @Override
-  protected synchronized void restoreState(State state) {
+  protected void restoreState(State state) {
     shards.clear();
     byHost.clear();
     moving.clear();

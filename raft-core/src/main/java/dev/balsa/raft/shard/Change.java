@@ -43,7 +43,7 @@ sealed interface Change {
   }
 
   /** The shard has a leader, and uses this application version. */
-  record Serving(long shard, long operation, int version) implements Report {}
+  record Serving(long shard, long operation, int version, boolean isAdopted) implements Report {}
 
   record Joined(long shard, long operation, long incarnation) implements Report {}
 

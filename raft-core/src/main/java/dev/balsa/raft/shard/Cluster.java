@@ -3,6 +3,8 @@ package dev.balsa.raft.shard;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -98,15 +100,7 @@ record Cluster(
   ShardInfo describe(long id) {
     Placement shard = catalog.known(id);
     Placement.Move move = shard.isMoving() ? shard.move() : Placement.Move.NONE;
-    boolean isSettled =
-        shard.phase() == Phase.READY
-            && shard.obsolete().isEmpty()
-            && shard.version() >= node.applicationVersion();
-    String problem = isSettled ? "" : shard.problem();
-    List<Long> down = isSettled ? List.of() : unreachable(shard.hosts());
-    if (problem.isEmpty() && !down.isEmpty()) {
-      problem = "hosts " + down + " are unreachable";
-    }
+
     return new ShardInfo(
         id,
         shard.phase(),
@@ -115,6 +109,45 @@ record Cluster(
         move.to(),
         shard.obsolete().keySet().stream().sorted().toList(),
         shard.version(),
-        problem);
+        problemOf(shard));
+  }
+
+  private String problemOf(Placement shard) {
+    List<Long> down = unreachable(shard.hosts());
+    if (!shard.problem().isEmpty()) {
+      return shard.problem();
+    } else if (!down.isEmpty()) {
+      return "hosts " + down + " are unreachable";
+    } else if (shard.phase() == Phase.JOINING) {
+      return "host "
+          + shard.move().to()
+          + " has not started its replica yet; if this lasts, see its log";
+    } else if (shard.replicas().stream().anyMatch(catalog.draining::contains)
+        && targetsFor(shard).noneMatch(host::isReachable)) {
+      return "no reachable host can take the replica of a drained host; add one, or call cancelDrain";
+    }
+    return "";
+  }
+
+  /**
+   * The feature level that shards are raised to: the newest, once the catalog has committed it;
+   * else 0.
+   */
+  int wantedLevel() {
+    Status status = node.status();
+    int newest = RaftHost.supportedFeatureLevel();
+    return status.membership().featureLevel() == newest && isCommitted(status) ? newest : 0;
+  }
+
+  static boolean isCommitted(Status status) {
+    return status.membership().id().index() <= status.hardState().commit()
+        && !status.membership().isJoint();
+  }
+
+  /** Only a leader can change the members while a founder has never started. */
+  CompletableFuture<Membership> changeMembers(MembershipChange change) {
+    return node.readyTerm() != 0
+        ? node.changeMembership(change)
+        : node.requestMembershipChange(change);
   }
 }

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs all of a host's shard logic one step at a time, under the catalog's lock. It has no thread:
- * it uses the catalog node's timers, so the simulator can run it.
+ * Runs all of a host's shard logic one step at a time, on the catalog's apply worker. It has no
+ * thread: it uses the catalog node's timers, so the simulator can run it.
  *
  * <p><b>Threads.</b> {@link #execute}, {@link #then} and {@link #begin} are for any thread, the
  * rest for a step.
@@ -59,8 +59,7 @@ final class Dispatcher {
   private final Set<Task<?>> open = Collections.synchronizedSet(new LinkedHashSet<>());
   private final Map<Long, List<BooleanSupplier>> waits = new TreeMap<>();
   private List<Follower> followers = List.of();
-  private boolean isRunning;
-  private boolean isRunDue;
+
   private long changedAt;
   private long pollAt;
   private @Nullable CompletableFuture<Void> timer;
@@ -173,39 +172,25 @@ final class Dispatcher {
   }
 
   private void signal() {
-    if (isSignalled.compareAndSet(false, true)) {
+    while (isSignalled.compareAndSet(false, true)) {
+      AtomicBoolean isAttaching = new AtomicBoolean(true);
+      CompletableFuture<Void> delay = node.after(Duration.ZERO);
       var unused =
-          node.after(Duration.ZERO)
-              .whenComplete(
-                  (none, failure) -> {
-                    isSignalled.set(false);
-                    if (failure == null) {
-                      run();
-                    }
-                  });
+          delay.whenComplete(
+              (none, failure) -> {
+                isSignalled.set(false);
+                // A callback that comes while it is being attached may be on the caller's thread.
+                if (!isAttaching.getAndSet(false) && failure == null) {
+                  run();
+                }
+              });
+      if (isAttaching.getAndSet(false) || delay.isCompletedExceptionally()) {
+        return;
+      }
     }
   }
 
   private void run() {
-    // A timer that fires before its callback is attached calls this on the attaching thread.
-    synchronized (catalog) {
-      isRunDue = true;
-      if (isRunning) {
-        return;
-      }
-      isRunning = true;
-      try {
-        while (isRunDue) {
-          isRunDue = false;
-          runOnce();
-        }
-      } finally {
-        isRunning = false;
-      }
-    }
-  }
-
-  private void runOnce() {
     int unfinished = waits.size();
     boolean isPoll = millis() >= pollAt;
     try {

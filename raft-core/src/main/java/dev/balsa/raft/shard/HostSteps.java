@@ -59,9 +59,7 @@ final class HostSteps implements Dispatcher.Follower {
       isChanging = true;
       cluster
           .dispatcher()
-          .then(
-              cluster.node().requestMembershipChange(change),
-              (next, failure) -> isChanging = false);
+          .then(cluster.changeMembers(change), (next, failure) -> isChanging = false);
     }
   }
 
@@ -116,6 +114,14 @@ final class HostSteps implements Dispatcher.Follower {
     }
   }
 
+  /** A connection alone does not show that. */
+  private boolean followsCatalog(long host) {
+    return host == cluster.self()
+        || (cluster.host().isReachable(host)
+            && cluster.node().status().progress().stream()
+                .anyMatch(peer -> peer.id() == host && peer.active()));
+  }
+
   private Change.@Nullable Move nextMove(long host) {
     if (catalog.moving.stream().filter(id -> catalog.known(id).move().from() == host).count()
         >= MAX_MOVES) {
@@ -127,7 +133,7 @@ final class HostSteps implements Dispatcher.Follower {
         Optional<Long> target =
             cluster
                 .targetsFor(shard)
-                .filter(cluster.host()::isReachable)
+                .filter(this::followsCatalog)
                 .min(Comparator.comparingInt(each -> catalog.shardsOf(each).size()));
         if (target.isPresent()) {
           return new Change.Move(id, host, target.get());

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -11,6 +12,7 @@ import dev.balsa.raft.shard.Shards.Replica;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -57,6 +59,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private final Set<Long> unfinished = new TreeSet<>();
   private final Set<Long> inFlight = new TreeSet<>();
   private int version = 1;
+  private int level;
   private boolean isReading;
 
   /**
@@ -65,7 +68,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
    */
   private boolean isCurrent;
 
-  private record Failure(String problem, long at, long reportAt) {}
+  private record Failure(String problem, long at, long reportAt, String reported) {}
 
   LocalReplicas(Cluster cluster, LongFunction<M> machines, Consumer<Replica<R, M>> onStart) {
     this.cluster = cluster;
@@ -89,7 +92,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
                 due.addAll(unfinished);
               });
     }
-    if (version != cluster.node().applicationVersion()) {
+    if (version != cluster.node().applicationVersion() || level < cluster.wantedLevel()) {
+      level = Math.max(level, cluster.wantedLevel());
       version = cluster.node().applicationVersion();
       due.addAll(cluster.catalog().shardsOf(cluster.self()));
     }
@@ -112,6 +116,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     Placement shard = cluster.catalog().known(id);
     Replica<R, M> replica = running.get(id);
     if (replica != null
+        && shard.owns(replica.node().status().membership())
         && shard.phase() != Phase.CREATING
         && shard.servers().contains(cluster.self())) {
       serving.put(id, replica);
@@ -127,6 +132,10 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       Failure failure = failures.get(id);
       return failure == null ? "" : failure.problem();
     }
+    Placement shard = cluster.catalog().known(id);
+    if (shard.phase() != Phase.CREATING && !shard.owns(replica.node().status().membership())) {
+      return "it stores another group with id " + id + "; place the shard on another host";
+    }
     NodeState state = replica.node().state();
     return state == NodeState.FAILED || state == NodeState.STOPPED
         ? "the replica on host "
@@ -137,16 +146,27 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         : "";
   }
 
-  private void advance(long id, Placement shard) {
+  private boolean isSettled(long id, Placement shard) {
     Replica<R, M> replica = running.get(id);
-    boolean isSettled =
-        !shard.hosts().contains(cluster.self())
-            || (replica != null
-                && shard.phase() == Phase.READY
-                && shard.version() >= version
-                && shard.replicas().stream()
-                    .allMatch(replica.node().status().membership()::contains));
-    if (isSettled && !shard.obsolete().containsKey(cluster.self())) {
+    if (shard.obsolete().containsKey(cluster.self())) {
+      return false;
+    } else if (replica == null) {
+      return !shard.hosts().contains(cluster.self());
+    }
+    Membership members = replica.node().status().membership();
+    return shard.phase() == Phase.READY
+        && shard.version() >= version
+        && members.featureLevel() >= level
+        && shard.replicas().stream().allMatch(members::contains)
+        && problemOf(id).isEmpty();
+  }
+
+  private String problemPrefix() {
+    return "host " + cluster.self() + ": ";
+  }
+
+  private void advance(long id, Placement shard) {
+    if (isSettled(id, shard) && !shard.problem().startsWith(problemPrefix())) {
       unfinished.remove(id);
       failures.remove(id);
       return;
@@ -180,8 +200,21 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private @Nullable CompletableFuture<?> nextStep(long id, Placement shard) {
     Long obsoleteBy = shard.obsolete().get(cluster.self());
     Replica<R, M> replica = running.get(id);
-    if (obsoleteBy != null) {
-      return isCurrent ? delete(id, obsoleteBy) : null;
+    if (isSettled(id, shard)) {
+      return isCurrent
+          ? cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), ""))
+          : null;
+    }
+    if (obsoleteBy != null && !isCurrent) {
+      return null;
+    }
+    // A stored group is started first, to see whether it is this shard.
+    if (obsoleteBy != null
+        && (replica != null
+            || shard.isAdopted()
+            || host.find(id).isPresent()
+            || !host.storedGroups().contains(id))) {
+      return delete(id, shard, obsoleteBy);
     }
     if (replica == null) {
       Failure last = failures.get(id);
@@ -199,19 +232,36 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         : CompletableFuture.failedFuture(new IllegalStateException(problem));
   }
 
-  private CompletableFuture<?> delete(long id, long operation) {
-    running.remove(id);
+  private CompletableFuture<?> delete(long id, Placement shard, long operation) {
+    Replica<R, M> replica = running.get(id);
     serving.remove(id);
-    stored.remove(id);
-    // Forced, because a replica that was down has not seen its removal. The catalog is the proof.
-    return host.forceDeleteGroup(id)
+    CompletableFuture<Void> gone;
+    // The catalog proves only that the shard's own replica is obsolete.
+    if (replica == null
+        ? host.find(id).isEmpty()
+        : shard.owns(replica.node().status().membership())) {
+      gone = host.forceDeleteGroup(id); // a replica that was down has not seen its removal
+    } else {
+      LOG.warn(
+          "group {} on host {} is not a replica of shard {}, so its data is kept",
+          id,
+          cluster.self(),
+          id);
+      gone = replica == null ? CompletableFuture.allOf() : replica.node().stopGroup();
+    }
+    return gone.thenRunAsync(
+            () -> {
+              running.remove(id);
+              stored.remove(id);
+            },
+            cluster.dispatcher()::execute)
         .thenCompose(done -> cluster.report(new Change.Cleaned(id, operation, cluster.self())));
   }
 
   private CompletableFuture<?> start(long id, Placement shard) {
     M machine = machines.apply(id);
     Members members = Members.none();
-    for (long each : shard.replicas()) {
+    for (long each : shard.replicas().isEmpty() ? List.of(cluster.self()) : shard.replicas()) {
       members = members.and(each, Members.sharedAddress(each), "");
     }
     CompletableFuture<RaftNode<Applied<R>>> started;
@@ -227,6 +277,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         node -> {
           Replica<R, M> replica = new Replica<>(node, machine);
           running.put(id, replica);
+          cluster.dispatcher().then(node.terminated(), (none, cause) -> due.add(id));
           updateServing(id);
           try {
             onStart.accept(replica);
@@ -239,22 +290,21 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
 
   private void onFailure(long id, Placement shard, Throwable cause) {
     String text =
-        ("host "
-                + cluster.self()
-                + ": "
-                + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+        (problemPrefix() + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
             .replaceAll("\\p{Cc}", " ");
     String problem =
         text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH)).replaceAll("\\p{Cs}", "?");
     long now = cluster.dispatcher().millis();
     Failure last = failures.get(id);
     long reportAt = last == null ? now + PATIENCE_MILLIS : last.reportAt();
-    if (now >= reportAt && !problem.equals(shard.problem())) {
+    String reported = last == null || shard.problem().isEmpty() ? "" : last.reported();
+    if (now >= reportAt && !problem.equals(reported)) {
+      reported = problem;
       reportAt = now + 5 * PATIENCE_MILLIS;
       LOG.warn("shard {} waits in phase {}: {}", id, shard.phase(), problem);
       var unused =
           cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
     }
-    failures.put(id, new Failure(problem, now, reportAt));
+    failures.put(id, new Failure(problem, now, reportAt, reported));
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
  * @param operation the catalog index at which the latest operation began. Reports name it, so that
  *     a late one is ignored
  * @param move the latest move, also after it has ended
+ * @param isAdopted whether the group existed before the shard
  * @param obsolete the hosts that must delete their replica, each with the operation that decided it
  */
 @NullMarked
@@ -24,6 +27,7 @@ record Placement(
     List<Long> replicas,
     Move move,
     Map<Long, Long> obsolete,
+    boolean isAdopted,
     int version,
     String problem) {
   /** {@code incarnation} is the target's, and 0 until it has started its replica. */
@@ -58,11 +62,26 @@ record Placement(
   }
 
   Placement with(long nextOperation, Phase next, Move nextMove) {
-    return new Placement(nextOperation, next, replicas, nextMove, obsolete, version, "");
+    return new Placement(nextOperation, next, replicas, nextMove, obsolete, isAdopted, version, "");
   }
 
   Placement withStatus(int nextVersion, String nextProblem) {
-    return new Placement(operation, phase, replicas, move, obsolete, nextVersion, nextProblem);
+    return new Placement(
+        operation, phase, replicas, move, obsolete, isAdopted, nextVersion, nextProblem);
+  }
+
+  Placement created(boolean adopted) {
+    return new Placement(operation, Phase.READY, replicas, move, obsolete, adopted, version, "");
+  }
+
+  /**
+   * Whether a group with this configuration can be the shard, and not another group with its id.
+   */
+  boolean owns(Membership members) {
+    return isAdopted
+        || members.members().isEmpty()
+        || members.members().stream()
+            .anyMatch(each -> Members.addressOf(each).equals(Members.sharedAddress(each.id())));
   }
 
   /** Ends the operation. Replicas on hosts other than {@code kept} become obsolete. */
@@ -71,12 +90,12 @@ record Placement(
     hosts().stream()
         .filter(host -> !kept.contains(host))
         .forEach(host -> more.put(host, operation));
-    return new Placement(operation, next, kept, move, more, version, "");
+    return new Placement(operation, next, kept, move, more, isAdopted, version, "");
   }
 
   Placement withoutObsolete(long host) {
     Map<Long, Long> rest = new TreeMap<>(obsolete);
     rest.remove(host);
-    return new Placement(operation, phase, replicas, move, rest, version, "");
+    return new Placement(operation, phase, replicas, move, rest, isAdopted, version, "");
   }
 }

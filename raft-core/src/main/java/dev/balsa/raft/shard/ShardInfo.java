@@ -16,7 +16,8 @@ import org.jspecify.annotations.NullMarked;
  * @param to the target of the current move, or 0
  * @param deleting the hosts that have yet to delete an obsolete replica
  * @param version the application version that the shard has confirmed
- * @param problem what the current step waits for, as one line; empty if nothing is reported
+ * @param problem what the current step waits for, or what is wrong with a replica, as one line;
+ *     empty if nothing is reported
  */
 @NullMarked
 public record ShardInfo(

@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -44,20 +45,28 @@ final class ShardSteps {
     boolean isTarget = shard.move().to() == cluster.self();
     boolean leads = node.readyTerm() != 0;
     if (leads
+        && !shard.isMoving()
         && (shard.phase() == Phase.CREATING
             || shard.version() < cluster.node().applicationVersion())) {
       return serve(status);
+    }
+    if (leads && !shard.isMoving() && status.membership().featureLevel() < cluster.wantedLevel()) {
+      return node.raiseFeatureLevel();
     }
     if (shard.phase() == Phase.JOINING) {
       return isTarget
           ? cluster.report(new Change.Joined(id, shard.operation(), node.self().incarnation()))
           : null;
     }
+    if (status.leader() == 0 && !(isTarget && shard.isMoving())) {
+      throw new IllegalStateException(
+          "the shard has no leader; it needs a quorum of working replicas");
+    }
     if (shard.phase() == Phase.CATCHING_UP && status.membership().isVoter(shard.move().to())) {
       return isTarget ? reportPromotion() : null;
     }
     boolean hasWork = shard.isMoving() || missingHost(status.membership()).isPresent();
-    return leads && hasWork && isCommitted(status) ? reconfigure(status) : null;
+    return leads && hasWork && Cluster.isCommitted(status) ? reconfigure(status) : null;
   }
 
   /** A host of the placement that an offline recovery has dropped, and that was added again. */
@@ -67,17 +76,24 @@ final class ShardSteps {
         .findFirst();
   }
 
-  private static boolean isCommitted(Status status) {
-    return status.membership().id().index() <= status.hardState().commit();
-  }
-
   /** Raises the shard to the catalog's version. That needs no poll: every host has confirmed it. */
   private @Nullable CompletableFuture<?> serve(Status status) {
+    List<Long> members = status.membership().members().stream().map(Member::id).toList();
+    // No host would run the other members' replicas.
+    if (shard.phase() == Phase.CREATING && !shard.replicas().containsAll(members)) {
+      throw new IllegalStateException(
+          "the stored group has members "
+              + members
+              + "; call create again, and add them to "
+              + shard.replicas());
+    }
     int version = cluster.node().applicationVersion();
     if (node.applicationVersion() >= version) {
-      return cluster.report(new Change.Serving(id, shard.operation(), node.applicationVersion()));
+      return cluster.report(
+          new Change.Serving(
+              id, shard.operation(), node.applicationVersion(), !shard.owns(status.membership())));
     }
-    if (!isCommitted(status)) {
+    if (!Cluster.isCommitted(status)) {
       return null;
     }
     return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
@@ -144,7 +160,12 @@ final class ShardSteps {
     if (members.isVoter(to)) {
       return node.changeMembership(change.remove(from));
     }
-    return node.changeMembership(change.promote(to))
+    // With a dead source among the voters, a failure of the target would cost the quorum.
+    boolean isSourceDown =
+        members.isVoter(from)
+            && status.progress().stream().anyMatch(peer -> peer.id() == from && !peer.active());
+    return node.changeMembership(
+            isSourceDown ? change.promote(to).remove(from) : change.promote(to))
         .exceptionally(
             failure -> {
               long match =

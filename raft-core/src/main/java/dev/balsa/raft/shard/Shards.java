@@ -11,7 +11,6 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.Comparator;
@@ -121,7 +120,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                 cluster
                     .dispatcher()
                     .then(
-                        cluster.node().readIndex(),
+                        catchUp(shard),
                         (index, failure) -> {
                           // Without a catalog quorum, the last known placement is better than none.
                           if (failure != null && !cluster.catalog().shards.containsKey(shard)) {
@@ -142,6 +141,18 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                                       || timeout.getAsBoolean(),
                               () -> task.result.complete(servingOrRedirect(shard)));
                         }));
+  }
+
+  /**
+   * Does not wait for a catalog without a leader, if the last known placement can redirect the
+   * caller.
+   */
+  private CompletableFuture<Long> catchUp(long shard) {
+    Placement known = cluster.catalog().shards.get(shard);
+    boolean redirects = known != null && !known.hosts().contains(cluster.self());
+    return redirects && cluster.node().status().leader() == 0
+        ? CompletableFuture.completedFuture(0L)
+        : cluster.node().readIndex();
   }
 
   private @Nullable Replica<R, M> serving(long shard) {
@@ -376,7 +387,15 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
     /** A raise trusts the host's version, and would stop a machine that runs less. */
     private M checked(M machine, int stated) {
-      int supported = machine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      int supported =
+          machine
+              .machineControl()
+              .orElseThrow(
+                  () ->
+                      new IllegalArgumentException(
+                          machine.getClass().getName()
+                              + " must be a typed state machine, or forward machineControl() to one"))
+              .supportedVersion();
       if (supported < stated) {
         throw new IllegalArgumentException(
             "Shards.Builder.supportedVersion is %s, but %s supports version %s; make them equal"

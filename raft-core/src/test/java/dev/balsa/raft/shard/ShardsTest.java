@@ -8,8 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.ArrayList;
@@ -229,7 +231,7 @@ class ShardsTest {
   void reportsOfAnEarlierMoveAreIgnored() {
     Catalog catalog = new Catalog(1);
     catalog.apply(new Change.Create(SHARD, UNMOVED), 1);
-    catalog.apply(new Change.Serving(SHARD, 1, 1), 2);
+    catalog.apply(new Change.Serving(SHARD, 1, 1, false), 2);
     catalog.apply(new Change.Move(SHARD, 1, 4), 3);
     catalog.apply(new Change.MoveEnded(SHARD, 3, true), 4);
     catalog.apply(new Change.Move(SHARD, 4, 1), 5);
@@ -237,5 +239,80 @@ class ShardsTest {
     catalog.apply(new Change.MoveEnded(SHARD, 3, true), 6);
     catalog.apply(new Change.Cleaned(SHARD, 1, 1), 7);
     assertThat(catalog.known(SHARD)).isEqualTo(before);
+  }
+
+  @Test
+  void theShardOutlivesBothItsDeadSourceAndItsTarget() {
+    hosts.crash(1);
+    hosts.run(5_000);
+    var unused = hosts.on(2).move(SHARD, 1, 4);
+    RaftNode<?> leader = hosts.node(hosts.leader());
+    hosts.runUntil(() -> leader.status().membership().isVoter(4));
+    hosts.crash(4);
+    assertThat(hosts.propose(2, new Leases.Add(1))).isEqualTo(6);
+    hosts.await(hosts.on(2).cancelMove(SHARD));
+    hosts.start(4);
+    hosts.assertPlaced(6, MOVED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anotherGroupWithTheShardsIdIsNeverDeleted(boolean isOnlyStored) {
+    var other =
+        hosts.await(hosts.running.get(4L).groupAsync(SHARD, new Leases(1), Members.of("4=m4")));
+    hosts.await(TypedClient.of(Leases.COMMANDS, other).propose(new Leases.Add(1)));
+    if (isOnlyStored) {
+      hosts.restart(4);
+    }
+    var unused = hosts.on(2).move(SHARD, 1, 4);
+    hosts.run(8_000);
+    assertThat(hosts.await(hosts.on(2).info(SHARD)).problem()).startsWith("host 4: ");
+    assertThat(hosts.await(hosts.on(2).cancelMove(SHARD)).deleting()).isEmpty();
+    assertThat(hosts.running.get(4L).storedGroups()).contains(SHARD);
+  }
+
+  @Test
+  void anAdoptionWithTooFewHostsIsBlockedAndCanBeCorrected() {
+    var nodes =
+        UNMOVED.stream()
+            .map(
+                id ->
+                    hosts.await(
+                        hosts
+                            .running
+                            .get(id)
+                            .groupAsync(99, new Leases(1), Members.of("1=m1", "2=m2", "3=m3"))))
+            .toList();
+    hosts.await(
+        TypedClient.of(Leases.COMMANDS, nodes.get(0)).proposeOnce("key", new Leases.Add(8)));
+    UNMOVED.forEach(hosts::restart);
+    assertFails(hosts.on(1).create(99, Set.of(4L)), Reason.INVALID, "name its members");
+    var unused = hosts.on(1).create(99, Set.of(1L, 2L));
+    hosts.run(20_000);
+    assertThat(hosts.await(hosts.on(1).info(99)).problem()).contains("has members [1, 2, 3]");
+    hosts.await(hosts.on(1).create(99, FIRST));
+    hosts.await(hosts.on(1).move(99, 1, 4));
+    assertThat(hosts.await(hosts.on(4).<Long>read(99, leases -> leases.total))).isEqualTo(8);
+    assertThat(hosts.running.get(1L).isDeleted(99)).isTrue();
+  }
+
+  @Test
+  void aStoppedReplicaIsReportedUntilItRunsAgain() {
+    hosts.await(hosts.node(1).stopGroup());
+    hosts.run(5_000);
+    assertThat(hosts.await(hosts.on(2).info(SHARD)).problem()).contains("host 1 is STOPPED");
+    hosts.restart(1);
+    hosts.run(8_000);
+    assertThat(hosts.await(hosts.on(2).info(SHARD)).problem()).doesNotContain("STOPPED");
+  }
+
+  @Test
+  void aHostThatHasNeverStartedGetsNoNewShard() {
+    hosts.await(hosts.on(1).addHost(5, "m5"));
+    hosts.run(2_000);
+    assertFails(
+        hosts.on(hosts.on(1).catalog().status().leader()).create(8, Set.of(1L, 2L, 5L)),
+        Reason.NO_QUORUM,
+        "hosts [5]");
   }
 }

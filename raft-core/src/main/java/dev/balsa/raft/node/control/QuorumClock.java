@@ -68,6 +68,12 @@ final class QuorumClock {
     readLocalClocks();
     boolean isNew = poll == null || monotonic - polledAt >= POLL_INTERVAL;
     if (isNew) {
+      if (poll != null && floorOffset == UNKNOWN && monotonic - askedAt < TOLERANCE) {
+        LOG.warn(
+            "group {}: commands wait for the clocks of a quorum, and only members {} have answered; a custom transport must carry MemberPoll",
+            status.group(),
+            poll.answers.keySet());
+      }
       close();
       poll = polls.open();
       polledAt = monotonic;
