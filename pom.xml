@@ -60,6 +60,7 @@
     <jna.version>5.19.1</jna.version>
     <bouncycastle.version>1.84</bouncycastle.version>
     <rocksdb.version>8.8.1</rocksdb.version>
+    <sqlite.version>3.49.1.0</sqlite.version>
     <micrometer.version>1.15.4</micrometer.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>

@@ -27,18 +27,25 @@ public final class Faults {
   /** The operator's mistakes depend on what has happened, so none is planned ahead. */
   private static final Plan OPERATOR = (chance, horizon) -> Stream.empty();
 
+  private final Predicate<FaultKind> enabled;
   private final Plan plan;
   private final boolean mustRecover;
   private final boolean repair;
   private final boolean withoutPreVote;
   private final Focus focus;
 
-  private Faults(Plan plan) {
-    this(plan, true, false, false, Focus.NONE);
+  private Faults(Predicate<FaultKind> enabled, Plan plan) {
+    this(enabled, plan, true, false, false, Focus.NONE);
   }
 
   private Faults(
-      Plan plan, boolean mustRecover, boolean repair, boolean withoutPreVote, Focus focus) {
+      Predicate<FaultKind> enabled,
+      Plan plan,
+      boolean mustRecover,
+      boolean repair,
+      boolean withoutPreVote,
+      Focus focus) {
+    this.enabled = enabled;
     this.plan = plan;
     this.mustRecover = mustRecover;
     this.repair = repair;
@@ -48,7 +55,7 @@ public final class Faults {
 
   /** A world in which nothing fails. */
   public static Faults none() {
-    return new Faults((chance, horizon) -> Stream.empty());
+    return new Faults(kind -> false, (chance, horizon) -> Stream.empty());
   }
 
   /**
@@ -73,19 +80,19 @@ public final class Faults {
 
   private static Faults swarm(Predicate<FaultKind> isWanted) {
     return mixed(
-        (kind, chance) ->
-            !kind.isToldAlone()
-                && isWanted.test(kind)
-                && (kind == ALWAYS || chance.fork("has " + kind).oneIn(2)));
+        kind -> !kind.isToldAlone() && isWanted.test(kind),
+        (kind, chance) -> kind == ALWAYS || chance.fork("has " + kind).oneIn(2));
   }
 
-  private static Faults mixed(BiPredicate<FaultKind, SeededRandom> isDrawn) {
+  private static Faults mixed(
+      Predicate<FaultKind> enabled, BiPredicate<FaultKind, SeededRandom> isDrawn) {
     return new Faults(
+        enabled,
         (chance, horizon) -> {
           Lulls lulls = new Lulls(chance.fork("lulls"), horizon);
           return lulls.spare(
               FaultKind.all().stream()
-                  .filter(kind -> isDrawn.test(kind, chance))
+                  .filter(kind -> enabled.test(kind) && isDrawn.test(kind, chance))
                   .flatMap(kind -> kind.strikes(chance, horizon)));
         });
   }
@@ -96,7 +103,7 @@ public final class Faults {
    * it must do nothing wrong, and each member that stops must say what is damaged.
    */
   public Faults beyondRecovery() {
-    return new Faults(plan, false, repair, withoutPreVote, focus);
+    return new Faults(enabled, plan, false, repair, withoutPreVote, focus);
   }
 
   /**
@@ -110,12 +117,15 @@ public final class Faults {
    * what is missing.
    */
   public static Faults corruption() {
-    return mixed(Faults::isDrawnWithRepair).withRepair();
+    return mixed(
+            kind -> !kind.isUndetectable() && (kind.isRepaired() || !kind.isToldAlone()),
+            Faults::isDrawnWithRepair)
+        .withRepair();
   }
 
   /** An operator's mistakes, which run with a state machine and settings of their own. */
   static Faults operator() {
-    return new Faults(OPERATOR).withRepair();
+    return new Faults(kind -> false, OPERATOR).withRepair();
   }
 
   /**
@@ -128,22 +138,20 @@ public final class Faults {
 
   private static boolean isDrawnWithRepair(FaultKind kind, SeededRandom chance) {
     // Lost state on a minority leaves little room to corrupt the others' data.
-    if (kind.isUndetectable() || (kind.losesState() && chance.fork("keeps state").oneIn(4))) {
+    if (kind.losesState() && chance.fork("keeps state").oneIn(4)) {
       return false;
     }
-    return kind == ALWAYS
-        || kind.isRepaired()
-        || (!kind.isToldAlone() && chance.fork("has " + kind).oneIn(4));
+    return kind == ALWAYS || kind.isRepaired() || chance.fork("has " + kind).oneIn(4);
   }
 
   /** These faults, for members that run with {@code NodeOptions.repair} on. */
   public Faults withRepair() {
-    return new Faults(plan, mustRecover, true, withoutPreVote, focus);
+    return new Faults(enabled, plan, mustRecover, true, withoutPreVote, focus);
   }
 
   /** These faults, for members that never run with pre-vote. Otherwise each seed draws that. */
   public Faults withoutPreVote() {
-    return new Faults(plan, mustRecover, repair, true, focus);
+    return new Faults(enabled, plan, mustRecover, repair, true, focus);
   }
 
   /**
@@ -155,7 +163,7 @@ public final class Faults {
   public Faults focusedOn(String profile) {
     for (Focus each : Focus.values()) {
       if (each.profile().equals(profile)) {
-        return new Faults(plan, mustRecover, repair, withoutPreVote, each);
+        return new Faults(enabled, plan, mustRecover, repair, withoutPreVote, each);
       }
     }
     throw new IllegalArgumentException(
@@ -179,7 +187,13 @@ public final class Faults {
                     always.stream(),
                     Arrays.stream(others).filter(kind -> !chance.fork("has " + kind).oneIn(3)))
                 .flatMap(kind -> kind.strikes(chance, horizon));
-    return new Faults(plan, true, false, false, focus);
+    return new Faults(
+        kind -> always.contains(kind) || List.of(others).contains(kind),
+        plan,
+        true,
+        false,
+        false,
+        focus);
   }
 
   /**
@@ -202,7 +216,8 @@ public final class Faults {
           }
           return Stream.concat(plan.draw(chance, horizon), strikes.stream());
         };
-    return new Faults(rounds, mustRecover, repair, withoutPreVote, focus);
+    return new Faults(
+        enabled.or(List.of(kinds)::contains), rounds, mustRecover, repair, withoutPreVote, focus);
   }
 
   /** Whether the members run with repair on. */
@@ -235,6 +250,7 @@ public final class Faults {
 
   private static Faults everySecond(FaultKind kind) {
     return new Faults(
+        kind::equals,
         (chance, horizon) -> {
           List<Strike> strikes = new ArrayList<>();
           long at = 0;
@@ -248,6 +264,7 @@ public final class Faults {
   /** All of these kinds in every run, and nothing else. */
   static Faults all(FaultKind... kinds) {
     return new Faults(
+        List.of(kinds)::contains,
         (chance, horizon) -> Arrays.stream(kinds).flatMap(kind -> kind.strikes(chance, horizon)));
   }
 
@@ -262,7 +279,14 @@ public final class Faults {
   }
 
   static Faults exactly(List<Strike> strikes) {
-    return new Faults((chance, horizon) -> strikes.stream());
+    return new Faults(
+        kind -> strikes.stream().anyMatch(strike -> strike.kind() == kind),
+        (chance, horizon) -> strikes.stream());
+  }
+
+  /** The kinds that some seed can draw. */
+  List<FaultKind> enabled() {
+    return FaultKind.all().stream().filter(enabled).toList();
   }
 
   /** All harm of one run, in order. */

@@ -66,12 +66,14 @@ public record SeedResult(
 
   private static final int KEPT_LINES = 2_000;
 
-  static SeedResult of(long seed, World<?> world, Nemesis nemesis, Judgement judgement) {
+  static SeedResult of(
+      long seed, World<?> world, Faults faults, Nemesis nemesis, Judgement judgement) {
     Operations operations = world.checkers().operations();
     var violation = world.verdict().violation();
     // Elsewhere they would hide that the service itself was hardly exercised.
     boolean countsShards = world.focus() != Focus.NONE;
     SortedSet<String> marks = world.marks().reached();
+    nemesis.withoutEffect(faults.enabled()).forEach(kind -> marks.add(Marks.NO_EFFECT + kind));
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
     }

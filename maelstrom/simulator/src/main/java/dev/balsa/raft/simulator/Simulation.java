@@ -240,7 +240,7 @@ public final class Simulation<R> {
       world.runUntil(duration.toNanos());
       new Ending<>(world, nemesis).check();
     }
-    return SeedResult.of(seed, world, nemesis, judge(world));
+    return SeedResult.of(seed, world, faults, nemesis, judge(world));
   }
 
   private SeedResult playOperator(long seed) {

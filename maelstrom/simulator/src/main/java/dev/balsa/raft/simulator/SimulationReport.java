@@ -76,6 +76,18 @@ public record SimulationReport(
     return Collections.unmodifiableSortedMap(reasons);
   }
 
+  /**
+   * The enabled fault kinds that took effect in no seed, sorted by name: the service was not tested
+   * against them. {@code torn-database-write} means that no crash left part of a durable state
+   * machine's writes.
+   */
+  public List<String> faultsWithoutEffect() {
+    return marks.entrySet().stream()
+        .filter(mark -> mark.getKey().startsWith(Marks.NO_EFFECT) && mark.getValue() == seeds)
+        .map(mark -> mark.getKey().substring(Marks.NO_EFFECT.length()))
+        .toList();
+  }
+
   /** These runs and one more. */
   public SimulationReport plus(SeedResult result) {
     SortedMap<String, Long> all = new TreeMap<>(faults);
@@ -102,7 +114,7 @@ public record SimulationReport(
     return String.format(
         Locale.ROOT,
         "%,d seeds, %,d vacuous%s, %.2f virtual hours, %,d events: %,d acknowledged proposals, %,d"
-            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s",
+            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s",
         seeds,
         vacuous,
         undecided() == 0 ? "" : " (" + undecided() + " undecided: history not fully checked)",
@@ -115,6 +127,9 @@ public record SimulationReport(
         leaders,
         crashes,
         faults.values().stream().mapToLong(Long::longValue).sum(),
-        excused().isEmpty() ? "" : "; excused seeds: " + excused());
+        excused().isEmpty() ? "" : "; excused seeds: " + excused(),
+        faultsWithoutEffect().isEmpty()
+            ? ""
+            : "; never took effect: " + String.join(", ", faultsWithoutEffect()));
   }
 }

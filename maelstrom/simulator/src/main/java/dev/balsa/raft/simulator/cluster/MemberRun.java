@@ -80,7 +80,7 @@ final class MemberRun<R> implements Turns.Member {
     storage = new ObservedLogEngine(engine, observed, world.checkers(), disk);
     transport = new SimulatedTransport(world.transports(), member);
     machine = member.machines().create();
-    RaftHost.Builder builder = RaftHost.manualBuilder(member.clock()::nanos);
+    RaftHost.Builder builder = RaftHost.manualBuilder(member.clock());
     if (world.focus() != Focus.NONE) {
       // Shards may be durable.
       member.machines().useDirectory();

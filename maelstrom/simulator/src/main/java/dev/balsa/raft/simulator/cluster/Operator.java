@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.ArrayList;
@@ -408,13 +409,23 @@ public final class Operator<R> {
     if (leader != null && !leader.isPaused()) {
       maybeLeaveJoint(leader);
       maybeRepair(leader);
-      if (world.repairs() && level == 0) {
+      if ((world.repairs() && level == 0)
+          || (level < MachineControl.FEATURE_LEVEL && usesTimeOrVersions(leader))) {
         leader.run(() -> leader.node().raiseFeatureLevel());
       }
     }
     if (world.repairs()) {
       world.members().forEach(member -> member.disk().noticeRepair());
     }
+  }
+
+  private static boolean usesTimeOrVersions(SimulatedMember<?> member) {
+    return member.isUp()
+        && member
+            .machine()
+            .machineControl()
+            .filter(control -> control.usesTime() || control.supportedVersion() > 1)
+            .isPresent();
   }
 
   private void maybeRetire(SimulatedMember<R> member) {

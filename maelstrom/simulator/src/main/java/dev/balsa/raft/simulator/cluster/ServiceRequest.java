@@ -94,7 +94,7 @@ final class ServiceRequest<R> {
   /** The other reasons are bugs in a codec or in the choice of keys. */
   private static boolean isExpected(RejectedException rejected) {
     return switch (rejected.reason()) {
-      case SESSION_EXPIRED, LIMIT_REACHED, ALREADY_ACKNOWLEDGED -> true;
+      case SESSION_EXPIRED, LIMIT_REACHED, ALREADY_ACKNOWLEDGED, VERSION_TOO_LOW -> true;
       default -> false;
     };
   }

@@ -31,6 +31,9 @@ public final class Marks {
   /** Added to the marks of a run whose history could not be checked within the budget. */
   public static final String UNDECIDED = "the search for a linearization is undecided";
 
+  /** Precedes a fault kind that was enabled in a run and did not take effect. */
+  public static final String NO_EFFECT = "no effect: ";
+
   private static final List<String> EVENTS =
       List.of(
           "entries are cut off",

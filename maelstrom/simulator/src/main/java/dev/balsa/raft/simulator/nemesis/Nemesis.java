@@ -4,11 +4,15 @@ package dev.balsa.raft.simulator.nemesis;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.service.DatabaseFiles;
+import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Does harm, as planned, until it is told to stop; and starts again whoever crashed. */
 public final class Nemesis {
@@ -36,6 +40,38 @@ public final class Nemesis {
   /** How many faults of each kind there were, apart from what happened to single messages. */
   public Map<FaultKind, Long> begun() {
     return begun;
+  }
+
+  /**
+   * The names of those enabled kinds that did not take effect. Database faults count only for a
+   * durable state machine.
+   */
+  public List<String> withoutEffect(List<FaultKind> enabled) {
+    List<DatabaseFiles> databases = world.machines().databases();
+    Predicate<Predicate<DatabaseFiles>> never =
+        effect -> !databases.isEmpty() && databases.stream().noneMatch(effect);
+    List<String> names = new ArrayList<>();
+    for (FaultKind kind : enabled) {
+      boolean isMissing =
+          switch (kind) {
+            case CRASH_IN_APPLY -> never.test(files -> files.hasDiedIn(Step.APPLY));
+            case CRASH_IN_MAINTENANCE ->
+                never.test(
+                    files ->
+                        Stream.of(Step.FLUSH, Step.CHECKPOINT, Step.INSTALL)
+                            .anyMatch(files::hasDiedIn));
+            case LOST_DATABASE, OLDER_DATABASE -> !databases.isEmpty() && !begun.containsKey(kind);
+            default -> !begun.containsKey(kind);
+          };
+      if (isMissing) {
+        names.add(kind.toString());
+      }
+    }
+    if ((enabled.contains(FaultKind.CRASH_IN_APPLY) || enabled.contains(FaultKind.TORN_POWER_CUT))
+        && never.test(DatabaseFiles::hasTorn)) {
+      names.add("torn-database-write");
+    }
+    return names;
   }
 
   /** Lets the world begin, and all harm come at its time. */

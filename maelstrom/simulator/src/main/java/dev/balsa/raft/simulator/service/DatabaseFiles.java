@@ -4,7 +4,11 @@ package dev.balsa.raft.simulator.service;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +26,9 @@ public final class DatabaseFiles {
     INSTALL
   }
 
+  /** Bounds the copies of the database in one fatal step. */
+  private static final int MAX_OBSERVATIONS = 64;
+
   private final SeededRandom chance;
 
   /** Null until a durable state machine has been opened. */
@@ -37,10 +44,17 @@ public final class DatabaseFiles {
   private @Nullable FileImage killed;
 
   private @Nullable Step fatalStep;
+  private final List<FileImage> crashPoints = new ArrayList<>();
+  private final List<FileImage> betweenCalls = new ArrayList<>();
+  private final Set<Step> diedIn = EnumSet.noneOf(Step.class);
+  private int observations;
+  private boolean isKilledInWrite;
+  private boolean hasTorn;
+  private boolean wasOpened;
   private boolean isBehind;
   private String lastCrash = "its first start";
 
-  DatabaseFiles(SeededRandom chance) {
+  public DatabaseFiles(SeededRandom chance) {
     this.chance = chance;
   }
 
@@ -72,58 +86,119 @@ public final class DatabaseFiles {
     return isBehind;
   }
 
-  void onOpening(Path data) {
+  public void onOpening(Path data) {
     directory = data;
+    wasOpened = true;
   }
 
-  void onCaughtUp() {
+  public void onCaughtUp() {
     isBehind = false;
   }
 
-  FileImage now() {
+  public FileImage now() {
     return FileImage.of(Objects.requireNonNull(directory));
   }
 
-  void onFlushed(FileImage image, long lastCommand) {
+  public void onFlushed(FileImage image, long lastCommand) {
     flushed = image;
     promised = lastCommand;
   }
 
   /** If the installation is interrupted, the host starts it again on an empty database. */
-  void onInstalling() {
+  public void onInstalling() {
     promised = 0;
   }
 
-  long promised() {
+  public long promised() {
     return promised;
   }
 
-  String lastCrash() {
+  public String lastCrash() {
     return lastCrash;
   }
 
-  boolean isFatal(Step step) {
+  public boolean isFatal(Step step) {
     return fatalStep == step;
   }
 
-  /** The process dies in the fatal step, which began with these files. */
-  void dieAfter(FileImage before) {
-    killed = fatalStep == Step.INSTALL ? now().incomplete(chance) : before.towards(now(), chance);
+  /**
+   * Begins the fatal step: has the machine's SQLite commits observed, and returns the files for
+   * {@link #dieAfter}.
+   */
+  public FileImage beginFatal(Object machine) {
+    if (fatalStep != Step.INSTALL) {
+      SqliteCommits.beforeEach(machine, this::observe);
+    }
+    return now();
   }
 
-  boolean isDead() {
+  /**
+   * Records the files in the middle of the fatal step, as a state that the kill can leave. Any
+   * thread.
+   */
+  public synchronized void observe() {
+    if (fatalStep != null && killed == null && observations++ < MAX_OBSERVATIONS) {
+      FileImage image = now();
+      if (crashPoints.stream().noneMatch(image::hasSameFiles)) {
+        crashPoints.add(image);
+      }
+    }
+  }
+
+  /** The fatal step calls the machine once more. The state between two calls is no torn write. */
+  synchronized void onNextCall() {
+    if (observations < MAX_OBSERVATIONS) {
+      betweenCalls.add(now());
+    }
+  }
+
+  /** The process dies in the fatal step, which began with these files. */
+  public synchronized void dieAfter(FileImage before) {
+    FileImage after = now();
+    if (fatalStep != null) {
+      diedIn.add(fatalStep);
+    }
+    if (fatalStep == Step.INSTALL) {
+      killed = after.incomplete(chance);
+      return;
+    }
+    betweenCalls.addAll(List.of(before, after));
+    crashPoints.removeIf(this::isBetweenCalls);
+    killed = before.towards(after, crashPoints, chance);
+    isKilledInWrite = !isBetweenCalls(killed);
+  }
+
+  private boolean isBetweenCalls(FileImage image) {
+    return betweenCalls.stream().anyMatch(image::hasSameFiles);
+  }
+
+  /** Whether any crash has left part of a call's writes, installations aside. */
+  public boolean hasTorn() {
+    return hasTorn;
+  }
+
+  /** Whether the process has ever died in such a call. */
+  public boolean hasDiedIn(Step step) {
+    return diedIn.contains(step);
+  }
+
+  boolean wasOpened() {
+    return wasOpened;
+  }
+
+  public boolean isDead() {
     return killed != null;
   }
 
   /** A killed process does not close its database, so nothing that closing writes may remain. */
-  void beforeClose() {
+  public void beforeClose() {
     if (directory != null && killed == null) {
       killed = now();
     }
   }
 
   /** Puts in place what the crash leaves. The database is closed. */
-  void crash(CrashMode mode) {
+  public void crash(CrashMode mode) {
     if (directory != null) {
       FileImage last = killed == null ? now() : killed;
       FileImage left =
@@ -132,9 +207,14 @@ public final class DatabaseFiles {
             case LOSE_ALL -> flushed;
             default -> flushed.towards(last, chance);
           };
+      hasTorn |= left.hasSameFiles(last) ? isKilledInWrite : !left.hasSameFiles(flushed);
       left.writeTo(directory);
       lastCrash = mode == CrashMode.KEEP_ALL ? "a process kill" : "a power loss";
     }
+    crashPoints.clear();
+    betweenCalls.clear();
+    observations = 0;
+    isKilledInWrite = false;
     killed = null;
     fatalStep = null;
   }
@@ -146,7 +226,7 @@ public final class DatabaseFiles {
   }
 
   /** The whole disk was replaced. */
-  void onWiped() {
+  public void onWiped() {
     directory = null;
     onFlushed(FileImage.EMPTY, 0);
   }

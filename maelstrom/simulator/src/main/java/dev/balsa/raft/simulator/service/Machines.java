@@ -49,6 +49,11 @@ public final class Machines<R> implements AutoCloseable {
     return member;
   }
 
+  /** The databases of all members that have had one. */
+  public List<DatabaseFiles> databases() {
+    return members.stream().map(MemberMachine::database).filter(DatabaseFiles::wasOpened).toList();
+  }
+
   StateMachine<R> create() {
     return factory.get();
   }

@@ -65,6 +65,15 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     files.onCaughtUp();
   }
 
+  @Override
+  Runnable beginPart() {
+    if (!files.isFatal(Step.APPLY)) {
+      return super.beginPart();
+    }
+    files.onNextCall();
+    return files::observe;
+  }
+
   /** Waits for the real flush, so that only simulated time decides when the host learns of it. */
   @Override
   public CompletionStage<Long> flush() {
@@ -151,7 +160,7 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     if (files.isDead()) {
       throw new IllegalStateException("the simulated process is dead");
     }
-    return files.isFatal(step) ? files.now() : null;
+    return files.isFatal(step) ? files.beginFatal(machine) : null;
   }
 
   private void end(Step step, @Nullable FileImage before) {

@@ -5,6 +5,7 @@ import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -13,6 +14,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -40,6 +42,10 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     this.member = home.owner.observed();
     this.shared = home.shared;
     this.origin = new Origin("started with an empty state", shared.scheduler.now());
+    if (delegate.machineControl().filter(MachineControl::usesTime).isPresent()) {
+      // The leader proposes time entries.
+      shared.checkers.operations().allowOtherProposers();
+    }
   }
 
   /** The index of the last command that the state contains; 0 if none. */
@@ -138,6 +144,16 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
 
   void beforeClose() {}
 
+  /** Part of a batch is about to be applied. Returns what to run whenever the machine uses it. */
+  Runnable beginPart() {
+    return () -> {};
+  }
+
+  @Override
+  public Optional<MachineControl> machineControl() {
+    return delegate.machineControl();
+  }
+
   final void closeOnce() {
     if (isClosed) {
       return;
@@ -182,7 +198,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
         awaited.put(batch.index(i), null);
       }
     }
-    delegate.apply(new Part<>(batch, begin, end, awaited));
+    delegate.apply(new Part<>(batch, begin, end, awaited, beginPart()));
     for (int i = begin; i < end; i++) {
       shared.checkers.onApplied(member, batch.index(i), batch.command(i));
     }
@@ -218,7 +234,8 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   /** A stretch of a batch. */
-  private record Part<R>(Batch<R> whole, int begin, int end, Map<Long, R> awaited)
+  private record Part<R>(
+      Batch<R> whole, int begin, int end, Map<Long, R> awaited, Runnable crashPoint)
       implements Batch<R> {
     @Override
     public int size() {
@@ -227,16 +244,19 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
 
     @Override
     public long index(int position) {
+      crashPoint.run();
       return whole.index(begin + position);
     }
 
     @Override
     public long lastIndex() {
+      crashPoint.run();
       return end == whole.size() ? whole.lastIndex() : whole.index(end - 1);
     }
 
     @Override
     public byte[] command(int position) {
+      crashPoint.run();
       return whole.command(begin + position);
     }
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 final class TemporaryDirectory implements AutoCloseable {
   private static final Path RAM = Path.of("/dev/shm");
 
-  /** Containers often have only 64 MiB there. */
-  private static final long MIN_FREE_BYTES = 256 << 20;
+  /** Containers often have only 64 MiB there, and RocksDB preallocates about 75 MiB per member. */
+  private static final long MIN_FREE_BYTES = 2L << 30;
 
   private @Nullable Path path;
   private @Nullable Thread hook;

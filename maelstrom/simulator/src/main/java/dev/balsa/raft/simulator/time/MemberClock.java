@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.time;
 
+import dev.balsa.raft.node.NanoClock;
 import java.util.function.LongSupplier;
 
 /** A member's monotonic clock: begins anywhere, may be fast or slow, stand still, or jump ahead. */
-public final class MemberClock {
+public final class MemberClock implements NanoClock {
+  /** 2030-01-01T00:00:00Z. */
+  private static final long FIRST_EPOCH_MILLIS = 1_893_456_000_000L;
+
   private static final int FROZEN = -1_000;
   private static final long NEVER = Long.MAX_VALUE;
 
   private final LongSupplier world;
   private final Runnable onChange;
+  private final long begin;
 
   /** What it showed when its rate changed last, and when that was. */
   private long shown;
@@ -29,7 +34,19 @@ public final class MemberClock {
   public MemberClock(LongSupplier world, long begin, Runnable onChange) {
     this.world = world;
     this.shown = begin;
+    this.begin = begin;
     this.onChange = onChange;
+  }
+
+  @Override
+  public long nanoTime() {
+    return nanos();
+  }
+
+  /** Starts equal on all members, then drifts, freezes and jumps with the monotonic clock. */
+  @Override
+  public long epochMillis() {
+    return FIRST_EPOCH_MILLIS + (nanos() - begin) / 1_000_000;
   }
 
   public long nanos() {

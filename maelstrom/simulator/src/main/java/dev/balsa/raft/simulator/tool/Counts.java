@@ -37,7 +37,7 @@ final class Counts {
         Locale.ROOT,
         "seeds %d, violations 0, vacuous %d, undecided %d, virtual hours %.2f, CPU hours %.2f"
             + " (%.2f seeds/s, %.0f virtual s/s); acknowledged %d, reads %d, unknown %d, refused %d, leaders %d,"
-            + " crashes %d; marks reached %d of %d; faults: %s%s",
+            + " crashes %d; marks reached %d of %d; faults: %s%s%s",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -54,6 +54,9 @@ final class Counts {
         marksReached(),
         expectedMarks.size(),
         faults.isEmpty() ? "none" : faults,
+        report.faultsWithoutEffect().isEmpty()
+            ? ""
+            : "; never took effect: " + String.join(", ", report.faultsWithoutEffect()),
         report.excused().entrySet().stream()
             .map(reason -> "\nexcused in " + reason.getValue() + " seeds: " + reason.getKey())
             .collect(Collectors.joining()));
@@ -65,7 +68,7 @@ final class Counts {
         Locale.ROOT,
         "{\"seeds\":%d,\"violations\":0,\"vacuous\":%d,\"undecided\":%d,\"virtualSeconds\":%.3f,"
             + "\"cpuSeconds\":%.3f,\"events\":%d,\"acknowledged\":%d,\"reads\":%d,\"unknown\":%d,"
-            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"excused\":%s,\"faults\":%s}",
+            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faultsWithoutEffect\":[%s],\"excused\":%s,\"faults\":%s}",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -80,6 +83,9 @@ final class Counts {
         report.crashes(),
         marksReached(),
         expectedMarks.size(),
+        report.faultsWithoutEffect().stream()
+            .map(kind -> "\"" + kind + "\"")
+            .collect(Collectors.joining(",")),
         json(report.excused()),
         json(report.faults()));
   }

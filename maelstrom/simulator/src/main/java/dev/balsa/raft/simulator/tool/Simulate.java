@@ -329,7 +329,7 @@ public final class Simulate implements Callable<Integer> {
   private void reportUnexpectedMarks(Set<String> reached, Function<String, Long> seedOf) {
     PrintWriter to = json ? err() : out();
     for (String mark : reached) {
-      if (expectedMarks.contains(mark)) {
+      if (expectedMarks.contains(mark) || mark.startsWith(Marks.NO_EFFECT)) {
         continue;
       }
       String what =

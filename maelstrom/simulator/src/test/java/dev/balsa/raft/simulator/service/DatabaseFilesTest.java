@@ -31,6 +31,27 @@ class DatabaseFilesTest {
   }
 
   @Test
+  void aNewFileIsNotCutWithoutALog() throws IOException {
+    Files.writeString(directory.resolve("state"), "renamed into place");
+    assertNeverCut(FileImage.EMPTY);
+  }
+
+  @Test
+  void sqlitePagesAreNotCut() throws IOException {
+    Files.writeString(directory.resolve("db"), "");
+    FileImage before = FileImage.of(directory);
+    Files.writeString(directory.resolve("db"), "SQLite format 3 and pages");
+    assertNeverCut(before);
+  }
+
+  private void assertNeverCut(FileImage before) {
+    FileImage after = FileImage.of(directory);
+    for (int seed = 0; seed < 20; seed++) {
+      assertThat(before.towards(after, SeededRandom.ofSeed(seed))).isIn(before, after);
+    }
+  }
+
+  @Test
   void aKillKeepsTheFilesButNotWhatCloseWrites() throws IOException {
     assertThat(afterCrash(CrashMode.KEEP_ALL)).isEqualTo("abc");
   }
