@@ -31,6 +31,7 @@ class LayersTest {
               ".tool",
               "",
               ".mistake",
+              ".sharded",
               ".nemesis",
               ".story",
               ".fault",

@@ -10,10 +10,14 @@ import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 public interface TransportOwner {
   long id();
 
-  Observed observed();
+  default Observed observed() {
+    return new Observed(id());
+  }
 
   /** The configuration in force. */
-  Membership membership();
+  default Membership membership() {
+    return Membership.NONE;
+  }
 
   /** Whether the process is there; it may be paused. */
   boolean isRunning();
@@ -21,7 +25,9 @@ public interface TransportOwner {
   boolean isPaused();
 
   /** Whether it runs a version that says more in each message than today's. */
-  boolean isOfNextVersion();
+  default boolean isOfNextVersion() {
+    return false;
+  }
 
   /** Lets this happen on this run of the member; after its pause if it is paused then. */
   void later(long delayNanos, Runnable action);
@@ -37,14 +43,14 @@ public interface TransportOwner {
   void onCrash(Runnable action);
 
   /** The member's host sends this. */
-  void onSend(long group, Message message);
+  default void onSend(long group, Message message) {}
 
   /**
    * A peer lets this member in.
    *
    * @param knowsBetter whether the peer can know that this is not the member's directory
    */
-  void onLetIn(Observed peer, boolean knowsBetter);
+  default void onLetIn(Observed peer, boolean knowsBetter) {}
 
   /** A peer refuses this member's handshake. */
   default void onRefused(HandshakeRefusal reason) {}
@@ -53,5 +59,5 @@ public interface TransportOwner {
   default void onDisplaced() {}
 
   /** A member of another cluster has taken this one for one of its own. */
-  void onStrangerLetIn(long stranger);
+  default void onStrangerLetIn(long stranger) {}
 }

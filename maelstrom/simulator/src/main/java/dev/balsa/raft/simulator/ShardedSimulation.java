@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator;
+
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.sharded.Release;
+import dev.balsa.raft.simulator.sharded.ShardedRun;
+import dev.balsa.raft.simulator.sharded.Specification;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a sharded service on five simulated hosts with the real {@code Shards} and WAL. An operator
+ * creates, moves and deletes shards and replaces a host, while clients send commands and faults are
+ * injected. Each run follows from its seed: replay one with {@code -Dseed=N}.
+ *
+ * <p><b>Threads.</b> For one thread; runs in the calling one.
+ *
+ * @param <R> the type of the service's results
+ */
+@NullMarked
+public final class ShardedSimulation<R> {
+  private static final int KEPT_LINES = 2_000;
+
+  private final Release<?, R, ?> release;
+  private final Specification<?, ?, R> specification;
+  private Release<?, R, ?> first;
+  private int shards = 3;
+  private int seeds = 20;
+  private long firstSeed = 1;
+  private Duration duration = Duration.ofSeconds(20);
+  private @Nullable Consumer<String> lines;
+
+  private ShardedSimulation(Release<?, R, ?> release, Specification<?, ?, R> specification) {
+    this.release = release;
+    this.first = release;
+    this.specification = specification;
+  }
+
+  /** A simulation of this service. */
+  public static <C, R, M extends TypedMachine<C, R>> ShardedSimulation<R> of(
+      ShardedService<C, R, M> service) {
+    Specification.Inputs<ShardedService.Input<C>> inputs =
+        (command, now, version) ->
+            new ShardedService.Input<>(service.commands().decode(command), now, version);
+    return new ShardedSimulation<>(
+        releaseOf(service), new Specification<>(service.model(), inputs));
+  }
+
+  private static <C, R, M extends TypedMachine<C, R>> Release<C, R, M> releaseOf(
+      ShardedService<C, R, M> service) {
+    return new Release<>(
+        Release.versionOf(service.machine(1)),
+        service.commands(),
+        service::machine,
+        (random, shard) -> service.command(new Chance(random), shard),
+        service::query,
+        machine -> {
+          service.checkInvariants(machine);
+          return service.describeState(machine);
+        });
+  }
+
+  /**
+   * Starts all hosts with an older version. Each run then does a rolling upgrade, a rollback, the
+   * upgrade again and the raise, and checks that the older version is refused afterwards. The newer
+   * version's model checks both. By default there is no upgrade.
+   *
+   * @throws IllegalArgumentException unless the older machine's {@code supportedVersion()} is lower
+   */
+  public <C, M extends TypedMachine<C, R>> ShardedSimulation<R> upgradeFrom(
+      ShardedService<C, R, M> older) {
+    Release<C, R, M> old = releaseOf(older);
+    require(
+        old.version() < release.version(),
+        "the older service supports version %s, which must be below the newer one's %s; implement Versioned in the newer machine and return a higher version"
+            .formatted(old.version(), release.version()));
+    first = old;
+    return this;
+  }
+
+  /** How many shards exist at the start; 1 to 100, by default 3. Each has three replicas. */
+  public ShardedSimulation<R> shards(int count) {
+    require(count >= 1 && count <= 100, "shards must be 1 to 100, but is " + count);
+    shards = count;
+    return this;
+  }
+
+  /** How many seeds {@link #check} runs; at least 1, by default 20. */
+  public ShardedSimulation<R> seeds(int count) {
+    require(count >= 1, "seeds must be at least 1, but is " + count);
+    seeds = count;
+    return this;
+  }
+
+  /** The first of these seeds, by default 1. */
+  public ShardedSimulation<R> firstSeed(long seed) {
+    firstSeed = seed;
+    return this;
+  }
+
+  /** For how much simulated time each run injects faults; 1 s to 5 minutes, by default 20 s. */
+  public ShardedSimulation<R> duration(Duration time) {
+    require(
+        time.compareTo(Duration.ofSeconds(1)) >= 0 && time.compareTo(Duration.ofMinutes(5)) <= 0,
+        "duration must be 1 s to 5 minutes, but is "
+            + time
+            + "; for a longer test, run more seeds");
+    duration = time;
+    return this;
+  }
+
+  /** Receives each event as a line, which slows the run down; off by default. */
+  public ShardedSimulation<R> trace(Consumer<String> reader) {
+    lines = reader;
+    return this;
+  }
+
+  private static void require(boolean holds, String message) {
+    if (!holds) {
+      throw new IllegalArgumentException(message);
+    }
+  }
+
+  /**
+   * Runs all seeds, or the one in the system property {@value Simulation#SEED_PROPERTY}. The
+   * report's {@code faults} count the faults and the operator's completed calls, by kind.
+   *
+   * @throws SimulationFailure at the first seed that violates a property
+   */
+  public SimulationReport check() {
+    Long only = Long.getLong(Simulation.SEED_PROPERTY);
+    SimulationReport report = SimulationReport.NONE;
+    for (int i = 0; i < (only == null ? seeds : 1); i++) {
+      SeedResult result = run(only == null ? firstSeed + i : only);
+      if (result.violation() != null) {
+        try {
+          throw new SimulationFailure(result, Simulation.write(result), null);
+        } catch (IOException e) {
+          throw new UncheckedIOException(
+              "cannot write the trace of seed " + result.seed() + ": " + result.violation(), e);
+        }
+      }
+      report = report.plus(result);
+    }
+    return report;
+  }
+
+  /** Runs one seed, and returns its result also if it violates a property. */
+  public SeedResult run(long seed) {
+    ShardedRun<R> run = new ShardedRun<>(SeededRandom.ofSeed(seed), first, release, specification);
+    if (lines != null) {
+      run.trace().tell(lines);
+    }
+    ShardedRun.Summary summary = run.run(shards, duration.toMillis());
+    SortedSet<String> marks = new TreeSet<>();
+    summary
+        .events()
+        .forEach((kind, count) -> marks.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
+    return new SeedResult(
+        seed,
+        summary.violation(),
+        run.trace().hash(),
+        run.trace().count(),
+        summary.nanos(),
+        summary.acknowledged(),
+        summary.reads(),
+        summary.refused(),
+        summary.unknown(),
+        summary.leaders(),
+        summary.crashes(),
+        summary.events(),
+        marks,
+        summary.timeline(),
+        null,
+        run.trace().last(summary.violation() == null ? 0 : KEPT_LINES));
+  }
+}

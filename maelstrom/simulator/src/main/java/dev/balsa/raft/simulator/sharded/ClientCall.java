@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** One operation of a client, with all its attempts. */
+@NullMarked
+final class ClientCall {
+  private static final Pattern KEY = Pattern.compile("simulated-call-(\\d+);");
+
+  final String key;
+  final long shard;
+  final byte[] command;
+  final long startMillis;
+
+  /** The highest index that any client had seen of the shard at the start. */
+  final long seenIndex;
+
+  final boolean mayTimeLag;
+
+  /** Where it ran; 0 if it has not. */
+  long index;
+
+  /** The attempts that are in flight, have succeeded or have an unknown outcome. */
+  int possibleAttempts;
+
+  ClientCall(Deployment<?> world, long shard, byte[] command) {
+    this.key = "simulated-call-" + world.calls.size() + ";";
+    this.shard = shard;
+    this.command = command;
+    this.startMillis = world.trueMillis();
+    this.seenIndex = world.checker(shard).seenIndex;
+    this.mayTimeLag = world.mayTimeLag;
+  }
+
+  /** The call whose key is in this log entry; null for the library's own entries. */
+  static @Nullable ClientCall of(byte[] entry, List<ClientCall> calls) {
+    Matcher key = KEY.matcher(new String(entry, StandardCharsets.ISO_8859_1));
+    return key.find() ? calls.get(Integer.parseInt(key.group(1))) : null;
+  }
+}

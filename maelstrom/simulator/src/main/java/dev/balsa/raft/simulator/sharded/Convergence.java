@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/** Compares the hosts with the catalog after the faults have ended. */
+@NullMarked
+final class Convergence {
+  private final Deployment<?> world;
+  private final List<Long> created;
+  private final int version;
+
+  Convergence(Deployment<?> world, List<Long> created, int version) {
+    this.world = world;
+    this.created = created;
+    this.version = version;
+  }
+
+  /** Reads the catalog, which takes simulated time, and returns what has not settled. */
+  List<String> problems() {
+    List<ShardInfo> catalog = new ArrayList<>();
+    HostProcess<?, ?, ?> reader = world.active().get(0).process;
+    if (reader != null) {
+      reader.<List<ShardInfo>>call(
+          () -> reader.shards().list(),
+          (list, failure) -> {
+            if (failure == null) {
+              catalog.addAll(list);
+            }
+          });
+    }
+    world.pass(200);
+    List<Long> listed = catalog.stream().map(ShardInfo::id).toList();
+    if (!listed.containsAll(created)
+        || listed.stream().anyMatch(world.placements.doomed::contains)) {
+      return List.of("the catalog lists the shards " + listed + " instead of " + created);
+    }
+    List<String> problems = new ArrayList<>();
+    for (ShardInfo shard : catalog) {
+      Membership members = world.placements.of(shard.id());
+      if (shard.phase() != ShardInfo.Phase.READY
+          || !shard.deleting().isEmpty()
+          || shard.version() != version
+          || members.members().size() != shard.replicas().size()
+          || !shard.replicas().stream().allMatch(members::isVoter)) {
+        problems.add(shard + " has " + PlacementChecker.describe(members));
+      }
+    }
+    for (Server<?> server : world.active()) {
+      if (server.process == null) {
+        problems.add("host " + server.id + " is down");
+      } else {
+        checkHost(server.process, catalog, problems);
+      }
+    }
+    return problems;
+  }
+
+  private void checkHost(
+      HostProcess<?, ?, ?> process, List<ShardInfo> catalog, List<String> problems) {
+    Set<Long> wanted = new TreeSet<>(Set.of(Shards.CATALOG_GROUP));
+    for (ShardInfo shard : catalog) {
+      if (shard.replicas().contains(process.id())) {
+        wanted.add(shard.id());
+        CheckedMachine<?, ?> replica = process.machines.get(shard.id());
+        if (replica == null || replica.applied < replica.checker.lastEntryUpTo(Long.MAX_VALUE)) {
+          problems.add("shard " + shard.id() + " lags on host " + process.id());
+        }
+      }
+    }
+    Set<Long> stored = new TreeSet<>(process.host().storedGroups());
+    Set<Long> running = new TreeSet<>(process.host().runningGroups());
+    if (!stored.equals(wanted) || !running.equals(wanted)) {
+      problems.add(
+          "host %s should have the groups %s, but stores %s and runs %s"
+              .formatted(process.id(), wanted, stored, running));
+    }
+  }
+
+  /** Requires that no running replica has a deadline before this time. */
+  void checkDeadlines(long millis) {
+    for (Server<?> server : world.active()) {
+      HostProcess<?, ?, ?> process = server.process;
+      if (process == null) {
+        continue;
+      }
+      for (CheckedMachine<?, ?> replica : process.machines.values()) {
+        long deadline = replica.machineControl().orElseThrow().deadlineMillis();
+        if (deadline < millis && process.host().find(replica.shard).isPresent()) {
+          replica.checker.violated(
+              Property.LIVENESS,
+              replica.position(),
+              "a deadline is overdue by "
+                  + (world.trueMillis() - deadline)
+                  + " ms; onTime must remove the deadlines that it handles");
+        }
+      }
+    }
+  }
+}

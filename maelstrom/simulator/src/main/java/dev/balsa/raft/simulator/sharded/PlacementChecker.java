@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Checks by the committed configurations, not by the catalog, that no needed replica is given up.
+ */
+@NullMarked
+final class PlacementChecker {
+  /** The shards that the operator has asked to delete. */
+  final Set<Long> doomed = new TreeSet<>();
+
+  private final Verdict verdict;
+  private final Map<Long, Membership> committed = new TreeMap<>();
+
+  PlacementChecker(Verdict verdict) {
+    this.verdict = verdict;
+  }
+
+  Membership of(long group) {
+    return committed.getOrDefault(group, Membership.NONE);
+  }
+
+  /** Returns whether the configuration is new. */
+  boolean onCommitted(long group, Membership members) {
+    if (members.id().index() <= of(group).id().index()) {
+      return false;
+    }
+    committed.put(group, members);
+    // A voter whose disk was emptied is a learner until it has caught up.
+    long voters =
+        members.members().stream()
+            .filter(each -> members.isVoter(each.id()) || each.autoPromote())
+            .count();
+    if (group != Shards.CATALOG_GROUP && voters < Deployment.REPLICAS) {
+      verdict.violated(
+          Property.LAST_COPY,
+          "shard "
+              + group
+              + " gives up a replica before its successor votes: "
+              + describe(members));
+    }
+    return true;
+  }
+
+  void onReplicaDeleted(long shard, long host) {
+    if (!doomed.contains(shard) && of(shard).contains(host)) {
+      verdict.violated(
+          Property.LAST_COPY,
+          "host %s deletes its replica of shard %s, which still needs it: %s"
+              .formatted(host, shard, describe(of(shard))));
+    }
+  }
+
+  static String describe(Membership members) {
+    return "voters "
+        + members.voters()
+        + (members.isJoint() ? " and " + members.outgoingVoters() : "")
+        + ", learners "
+        + members.learners()
+        + " at "
+        + members.id();
+  }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.NullMarked;
+
+/** One version of the user's service. Commands pass between versions as bytes. */
+@NullMarked
+public record Release<C, R, M extends TypedMachine<C, R>>(
+    int version,
+    Codec<C> codec,
+    LongFunction<M> machines,
+    Generator<C> workload,
+    Function<C, Optional<Function<M, R>>> queries,
+    Function<M, String> checkedState) {
+  /** Draws the clients' commands. */
+  public interface Generator<C> {
+    C next(SeededRandom random, long shard);
+  }
+
+  /** The version that this unused machine supports. Closes it. */
+  public static int versionOf(TypedMachine<?, ?> machine) {
+    int version = machine.machineControl().orElseThrow().supportedVersion();
+    close(machine);
+    return version;
+  }
+
+  static void close(TypedMachine<?, ?> machine) {
+    if (machine instanceof AutoCloseable closeable) {
+      try {
+        closeable.close();
+      } catch (Exception e) {
+        throw new IllegalStateException("the state machine's close() threw", e);
+      }
+    }
+  }
+
+  byte[] draw(SeededRandom random, long shard) {
+    return codec.encode(workload.next(random, shard));
+  }
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.wal.sim.CrashMode;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Upgrades all hosts, rolls them back, upgrades them again, raises the version and starts an old
+ * binary.
+ */
+@NullMarked
+final class RollingUpgrade<R> {
+  private static final String REFUSAL = "the refusal of the old binary";
+
+  private final Deployment<R> world;
+  private final AdminClient admin;
+  private final Release<?, R, ?> older;
+  private final Release<?, R, ?> newer;
+  private final long pauseMillis;
+
+  RollingUpgrade(
+      Deployment<R> world,
+      AdminClient admin,
+      Release<?, R, ?> older,
+      Release<?, R, ?> newer,
+      long runMillis) {
+    this.world = world;
+    this.admin = admin;
+    this.older = older;
+    this.newer = newer;
+    // The three rounds take half of the run.
+    this.pauseMillis = runMillis / (6L * Deployment.HOSTS);
+  }
+
+  /** {@code staying} is a host that is never removed. */
+  void start(Server<R> staying) {
+    Runnable raise =
+        () ->
+            admin.insist(
+                Event.RAISE,
+                newer.version(),
+                shards -> shards.raiseVersion(newer.version()),
+                () -> startOldBinary(staying));
+    Runnable again = () -> roll(Event.UPGRADE, 1, raise);
+    roll(
+        Event.UPGRADE,
+        1,
+        () -> {
+          deploy(staying, older);
+          raiseTooEarly(() -> roll(Event.ROLLBACK, 1, again));
+        });
+  }
+
+  private void roll(Event kind, long host, Runnable next) {
+    admin.after(
+        pauseMillis,
+        kind.toString(),
+        () -> {
+          deploy(world.server(host), kind == Event.UPGRADE ? newer : older);
+          if (host < Deployment.HOSTS) {
+            roll(kind, host + 1, next);
+          } else {
+            world.count(kind, 0);
+            next.run();
+          }
+        });
+  }
+
+  private void deploy(Server<R> server, Release<?, R, ?> release) {
+    server.release = release;
+    server.crash(CrashMode.KEEP_ALL, server.random.logUniform(10, 200));
+  }
+
+  private void raiseTooEarly(Runnable next) {
+    admin.once(
+        "raise too early",
+        shards -> shards.raiseVersion(newer.version()),
+        failure -> {
+          if (failure.isEmpty()) {
+            world.verdict.violated(
+                Property.OUTCOMES, "the version was raised while a host runs the older one");
+          }
+          world.count(Event.EARLY_RAISE, 0);
+          next.run();
+        });
+  }
+
+  private void startOldBinary(Server<R> server) {
+    deploy(server, older);
+    admin.unfinished.add(REFUSAL);
+    server.onTooOld =
+        () -> {
+          server.onTooOld = null;
+          server.release = newer;
+          admin.unfinished.remove(REFUSAL);
+          world.count(Event.OLD_BINARY, server.id);
+        };
+  }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.simulator.check.Property;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Checks one shard's results, states and time. The log gives the order of the operations, so
+ * linearizability needs no search: the model runs in that order, and no operation may take effect
+ * before one that ended before it began.
+ */
+@NullMarked
+final class ShardChecker<S, I, R> {
+  /** How far the replicated time may be from the true time. */
+  private static final long TOLERANCE_MILLIS = 2_000;
+
+  /** Where a replica is in the log, with its replicated time and application version there. */
+  record Position(long host, long index, boolean isTimed, long millis, int version) {}
+
+  private record Logged(int hash, Position first) {}
+
+  private record Described(long host, String text) {}
+
+  private record StateKey(long index, int release) {}
+
+  /** The highest index that a reply has reflected. */
+  long seenIndex;
+
+  private final Deployment<R> world;
+  private final long shard;
+  private final Specification<S, I, R> specification;
+  private final Model<S, I, R> model;
+  private final NavigableMap<Long, Logged> log = new TreeMap<>();
+  private final Map<StateKey, Described> states = new LinkedHashMap<>();
+
+  /** By the model's key, its state after each index. */
+  private final Map<Object, NavigableMap<Long, S>> parts = new LinkedHashMap<>();
+
+  private long latestMillis;
+
+  ShardChecker(Deployment<R> world, long shard, Specification<S, I, R> specification) {
+    this.world = world;
+    this.shard = shard;
+    this.specification = specification;
+    this.model = specification.model();
+  }
+
+  long lastEntryUpTo(long index) {
+    return Objects.requireNonNullElse(log.floorKey(index), 0L);
+  }
+
+  void onEntry(Position at, long previous, byte[] entry, Applied<R> result) {
+    int hash = Arrays.hashCode(entry);
+    if (at.index() > lastEntryUpTo(Long.MAX_VALUE)) {
+      log.put(at.index(), new Logged(hash, at));
+      checkTime(at);
+    }
+    Logged known = log.get(at.index());
+    if (known == null || known.hash() != hash || previous != lastEntryUpTo(at.index() - 1)) {
+      violated(
+          Property.STATE_MACHINE_SAFETY,
+          at,
+          "another replica applied different entries after index " + previous);
+    } else if (at.isTimed() && known.first().isTimed() && at.millis() != known.first().millis()) {
+      violated(
+          Property.STATE_MACHINE_SAFETY,
+          at,
+          "the time is " + at.millis() + ", unlike at " + known.first());
+    }
+    ClientCall call = ClientCall.of(entry, world.calls);
+    if (call != null && !result.isDuplicate()) {
+      try {
+        onExecuted(call, at, result.value());
+      } catch (RejectedException expected) {
+        // The session table did not run it, and the client gets this exception.
+      }
+    }
+  }
+
+  private void checkTime(Position at) {
+    if (at.isTimed() && at.millis() < latestMillis) {
+      violated(
+          Property.MONOTONICITY,
+          at,
+          "the time goes back by " + (latestMillis - at.millis()) + " ms");
+    } else if (at.millis() > world.trueMillis() + TOLERANCE_MILLIS) {
+      violated(
+          Property.INVARIANT,
+          at,
+          "the time is " + (at.millis() - world.trueMillis()) + " ms ahead");
+    }
+    latestMillis = Math.max(latestMillis, at.millis());
+  }
+
+  private void onExecuted(ClientCall call, Position at, R result) {
+    if (call.index != 0 && call.index != at.index()) {
+      violated(Property.SESSIONS, at, "the command of index " + call.index + " runs again");
+    }
+    call.index = at.index();
+    checkNotRefused(call);
+    if (at.isTimed()
+        && !call.mayTimeLag
+        && !world.mayTimeLag
+        && at.millis() < call.startMillis - TOLERANCE_MILLIS) {
+      violated(
+          Property.INVARIANT, at, "the time is " + (call.startMillis - at.millis()) + " ms behind");
+    }
+    step(call, at, result, true);
+  }
+
+  void checkNotRefused(ClientCall call) {
+    if (call.index != 0 && call.possibleAttempts == 0) {
+      world.verdict.violated(
+          Property.OUTCOMES,
+          "shard "
+              + shard
+              + ": every attempt of "
+              + call.key
+              + " was refused, but it ran at index "
+              + call.index);
+    }
+  }
+
+  void onAcknowledged(ClientCall call, Applied<R> result) {
+    Logged entry = log.get(call.index);
+    if (entry == null || call.index != result.index()) {
+      world.verdict.violated(
+          Property.OUTCOMES,
+          "shard "
+              + shard
+              + ": a client got "
+              + result
+              + ", but its command ran at index "
+              + call.index);
+    } else {
+      onReply(call, entry.first(), result.value(), true);
+    }
+  }
+
+  void onReply(ClientCall call, Position at, R result, boolean isWrite) {
+    if (at.index() < call.seenIndex) {
+      violated(
+          Property.LINEARIZABILITY,
+          at,
+          "a reply is stale: a client had seen index " + call.seenIndex + " before the call");
+    }
+    seenIndex = Math.max(seenIndex, at.index());
+    step(call, at, result, isWrite);
+  }
+
+  private void step(ClientCall call, Position at, R result, boolean isWrite) {
+    I input = specification.input(call.command, at.millis(), at.version());
+    NavigableMap<Long, S> part = parts.computeIfAbsent(model.key(input), key -> new TreeMap<>());
+    Map.Entry<Long, S> last = part.floorEntry(isWrite ? at.index() - 1 : at.index());
+    S before = last == null ? model.initial() : last.getValue();
+    Model.Step<S, R> step = model.step(before, input);
+    if (!model.accepts(input, step.output(), result)) {
+      violated(
+          Property.MODEL,
+          at,
+          "%s returned %s, but the model returns %s in state %s"
+              .formatted(input, result, step.output(), before));
+    }
+    if (isWrite) {
+      part.put(at.index(), step.state());
+    }
+  }
+
+  void onState(Position at, int release, String text, String when) {
+    Described known =
+        states.putIfAbsent(new StateKey(at.index(), release), new Described(at.host(), text));
+    if (known != null && !known.text().equals(text)) {
+      violated(
+          Property.STATE_MACHINE_SAFETY,
+          at,
+          "the state "
+              + when
+              + " is\n"
+              + text
+              + "\nbut host "
+              + known.host()
+              + " had\n"
+              + known.text());
+    }
+  }
+
+  void violated(Property property, Position at, String detail) {
+    world.verdict.violated(
+        property,
+        "shard %s on host %s at index %s: %s".formatted(shard, at.host(), at.index(), detail));
+  }
+}

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.usershards;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.ShardedSimulation;
+import dev.balsa.raft.simulator.SimulationFailure;
+import dev.balsa.raft.simulator.SimulationReport;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+
+/** Uses only the public API, as a user's test does. */
+class ShardedSimulationTest {
+  @Test
+  void aCorrectServiceSurvivesMovesFaultsAndAnUpgrade() {
+    SimulationReport report =
+        ShardedSimulation.of(new LeaseService())
+            .upgradeFrom(new OldLeaseService())
+            .seeds(2)
+            .check();
+
+    assertThat(report.vacuous()).isZero();
+    assertThat(report.marks())
+        .containsKeys(
+            "move",
+            "cancel-move",
+            "remove-host",
+            "rollback",
+            "raise",
+            "old-binary",
+            "snapshot-install");
+  }
+
+  @Test
+  void aDurableServicePassesAndItsSeedReplays() {
+    ShardedSimulation<Long> simulation =
+        ShardedSimulation.of(new DurableLeases.Service(2, false))
+            .upgradeFrom(new DurableLeases.Service(1, false))
+            .duration(Duration.ofSeconds(6));
+
+    SeedResult result = simulation.run(1);
+
+    assertThat(result.violation()).isNull();
+    assertThat(simulation.run(1).traceHash()).isEqualTo(result.traceHash());
+  }
+
+  @Test
+  void theReportNamesWhatNeverTookEffect() {
+    SimulationReport report =
+        ShardedSimulation.of(new LeaseService()).duration(Duration.ofSeconds(1)).seeds(1).check();
+
+    assertThat(report.faultsWithoutEffect())
+        .isNotEmpty()
+        .doesNotContain("create", "rollback", "database-crash");
+  }
+
+  @Test
+  void findsAMachineThatReadsTheWallClock() {
+    assertFinds(
+        with(
+            () ->
+                new Leases(Leases.COMMANDS) {
+                  @Override
+                  Instant clock() {
+                    return Instant.now();
+                  }
+                }),
+        "but the model returns");
+  }
+
+  @Test
+  void findsADeadlineThatFiresAgainAfterARestore() {
+    assertFinds(with(FiresTwice::new), "expired=");
+  }
+
+  /** Keeps an expired lease in its snapshots, and only in memory that it has fired. */
+  private static final class FiresTwice extends Leases {
+    private final Map<Integer, Long> fired = new TreeMap<>();
+    private long restored;
+
+    FiresTwice() {
+      super(COMMANDS);
+    }
+
+    @Override
+    public void onTime(Instant now) {
+      state
+          .ends()
+          .forEach(
+              (lease, end) -> {
+                if (end <= now.toEpochMilli()) {
+                  fired.put(-1 - lease, end);
+                }
+              });
+      state = new State(state.ends(), state.expired() + restored).expire(now);
+      restored = 0;
+    }
+
+    @Override
+    protected State state() {
+      Map<Integer, Long> all = new TreeMap<>(fired);
+      all.putAll(state.ends());
+      return new State(all, state.expired());
+    }
+
+    /** The visible state is right until the next deadline. */
+    @Override
+    protected void restoreState(State snapshot) {
+      Map<Integer, Long> open = new TreeMap<>(snapshot.ends()).tailMap(0);
+      restored = snapshot.ends().size() - (long) open.size();
+      state = new State(open, snapshot.expired());
+    }
+  }
+
+  @Test
+  void findsLeasesThatExpireEarlyOnAllReplicas() {
+    assertFinds(
+        with(
+            () ->
+                new Leases(Leases.COMMANDS) {
+                  @Override
+                  public void onTime(Instant now) {
+                    super.onTime(now.plusMillis(100));
+                  }
+                }),
+        "but the model returns");
+  }
+
+  @Test
+  void findsADeadlineThatStaysDue() {
+    assertFinds(
+        with(() ->
+                new Leases(Leases.COMMANDS) {
+                  @Override
+                  public Optional<Instant> nextDeadline() {
+                    return state.expired() == 0 ? super.nextDeadline() : Optional.of(Instant.EPOCH);
+                  }
+                })
+            .shards(1)
+            .duration(Duration.ofSeconds(1)),
+        "a deadline is overdue");
+  }
+
+  @Test
+  void findsANewCommandThatIsSentBeforeTheRaise() {
+    LeaseService withoutSince =
+        new LeaseService() {
+          @Override
+          public Codec<Leases.Command> commands() {
+            return new Codec<>() {
+              @Override
+              public void write(Leases.Command command, DataOutputStream out) throws IOException {
+                Leases.COMMANDS.write(command, out);
+              }
+
+              @Override
+              public Leases.Command read(DataInputStream in) throws IOException {
+                return Leases.COMMANDS.read(in);
+              }
+
+              @Override
+              public int requiredVersion(Leases.Command command) {
+                return 1;
+              }
+            };
+          }
+        };
+
+    assertFinds(
+        ShardedSimulation.of(withoutSince).upgradeFrom(new OldLeaseService()),
+        "unknown command Revoke");
+  }
+
+  @Test
+  void findsAnIndexThatIsStoredApartFromTheState() {
+    assertFinds(
+        ShardedSimulation.of(new DurableLeases.Service(2, true)), "after opening the database");
+  }
+
+  @Test
+  void refusesBadSettings() {
+    ShardedSimulation<Long> simulation = ShardedSimulation.of(new LeaseService());
+
+    assertThatThrownBy(() -> simulation.shards(0)).hasMessageContaining("1 to 100, but is 0");
+    assertThatThrownBy(() -> simulation.seeds(0)).hasMessageContaining("at least 1");
+    assertThatThrownBy(() -> simulation.duration(Duration.ZERO)).hasMessageContaining("1 s to");
+    assertThatThrownBy(() -> simulation.upgradeFrom(new LeaseService()))
+        .hasMessageContaining("must be below");
+  }
+
+  private static ShardedSimulation<Long> with(Supplier<Leases> machines) {
+    return ShardedSimulation.of(
+        new LeaseService() {
+          @Override
+          public Leases machine(long shard) {
+            return machines.get();
+          }
+        });
+  }
+
+  private static void assertFinds(ShardedSimulation<Long> simulation, String symptom) {
+    assertThatThrownBy(simulation.seeds(8)::check)
+        .hasMessageContaining("replay with -Dseed=")
+        .isInstanceOfSatisfying(
+            SimulationFailure.class,
+            failure -> assertThat(failure.result().violation()).contains(symptom));
+  }
+}
