@@ -6,13 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import dev.balsa.examples.ledger.Accounts.Result;
-import dev.balsa.examples.ledger.Catalog.Status;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.shard.ShardException;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -21,7 +21,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHandler {
   private static final String ROUTES =
-      "GET /shards; PUT, GET or DELETE /shards/ID; POST /shards/ID/deposits; POST /shards/ID/transfers; GET /shards/ID/accounts/NAME; GET /metrics";
+      "GET /shards; PUT, GET or DELETE /shards/ID; POST /shards/ID/deposits; POST /shards/ID/transfers; GET /shards/ID/accounts/NAME; GET /shards/ID/placement; POST or DELETE /shards/ID/move; PUT /members/ID; GET /metrics";
 
   record Receipt(long balance, long index, boolean duplicate) {}
 
@@ -33,7 +33,7 @@ record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHa
       body = route(new Request(exchange));
     } catch (RuntimeException e) {
       HttpError error = e instanceof HttpError known ? known : HttpError.of(causeOf(e));
-      status = error.status;
+      status = redirect(exchange, causeOf(e)) ? 307 : error.status;
       body = Map.of("error", String.valueOf(error.getMessage()));
     }
     boolean isText = body instanceof String;
@@ -55,11 +55,11 @@ record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHa
     String path = request.exchange().getRequestURI().getRawPath();
     String method = request.exchange().getRequestMethod();
     String pattern =
-        path.replaceFirst("^/shards/[^/]+", "/shards/ID")
+        path.replaceFirst("^/(shards|members)/[^/]+", "/$1/ID")
             .replaceFirst("/accounts/[^/]+$", "/accounts/NAME");
     return switch (method + " " + pattern) {
       case "GET /metrics" -> metrics.scrape();
-      case "GET /shards" -> Map.of("shards", ledger.liveShards().join());
+      case "GET /shards" -> Map.of("shards", ledger.liveShards());
       case "PUT /shards/ID" -> create(request.shard());
       case "DELETE /shards/ID" -> delete(request.shard());
       case "GET /shards/ID" -> read(request, Accounts::summary);
@@ -67,30 +67,36 @@ record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHa
       case "POST /shards/ID/deposits" -> submit(request.shard(), request.key(), request.deposit());
       case "POST /shards/ID/transfers" ->
           submit(request.shard(), request.key(), request.transfer());
+      case "GET /shards/ID/placement" -> ledger.placement(request.shard());
+      case "POST /shards/ID/move" -> move(request.shard(), request.move());
+      case "DELETE /shards/ID/move" ->
+          Calls.await(ledger.shards.cancelMove(ledger.placement(request.shard()).id()));
+      case "PUT /members/ID" -> addMember(request.member(), request.address());
       default -> throw new HttpError(404, "no route " + method + " " + path + "; try " + ROUTES);
     };
   }
 
   private Object create(long id) {
-    Status status = ledger.change(id, true).join().value();
-    if (status == Status.ABSENT) {
-      throw new HttpError(409, Catalog.MAX_LIVE + " shards exist, which is the limit; delete one");
-    } else if (status == Status.DELETED) {
-      throw missing(id, status);
-    }
+    ledger.create(id);
     return Map.of("created", id);
   }
 
   private Object delete(long id) {
-    Status status = ledger.change(id, false).join().value();
-    if (status == Status.ABSENT) {
-      throw missing(id, status);
-    }
+    ledger.delete(id);
     return Map.of("deleted", id);
   }
 
+  private Object move(long id, Request.Move move) {
+    return ledger.move(id, move.from(), move.to());
+  }
+
+  private Object addMember(long id, String address) {
+    ledger.addMember(id, address);
+    return Map.of("added", id);
+  }
+
   private Receipt submit(long id, String key, Command command) {
-    Applied<Result> applied = shard(id, false).submit(key, command).join();
+    Applied<Result> applied = ledger.shard(id, false).submit(key, command).join();
     if (!applied.value().declined().isEmpty()) {
       throw new HttpError(409, applied.value().declined());
     }
@@ -103,33 +109,21 @@ record HttpApi(Ledger ledger, PrometheusMeterRegistry metrics) implements HttpHa
 
   private Object read(Request request, Function<Accounts, Object> query) {
     OptionalLong index = request.index();
-    return shard(request.shard(), index.isPresent()).read(index, query).join();
+    return ledger.shard(request.shard(), index.isPresent()).read(index, query).join();
   }
 
-  private Shard shard(long id, boolean mayBeStale) {
-    // This member's catalog may lag, and show neither a creation nor a deletion that is confirmed.
-    if (!mayBeStale || ledger.shard(id) == null) {
-      Status status = ledger.status(id).join();
-      if (status != Status.LIVE) {
-        throw missing(id, status);
-      }
+  /** Sets {@code Location} if the failure names a member that serves the shard. */
+  private static boolean redirect(HttpExchange exchange, Throwable failure) {
+    if (!(failure instanceof ShardException refused)) {
+      return false;
     }
-    CompletableFuture<Shard> started = ledger.shard(id);
-    if (started == null) {
-      throw missing(id, Status.DELETED);
-    }
-    try {
-      return started.join();
-    } catch (CompletionException e) {
-      throw new HttpError(
-          503, "shard " + id + " did not start here; use another member: " + causeOf(e));
-    }
-  }
-
-  private static HttpError missing(long id, Status status) {
-    return status == Status.DELETED
-        ? new HttpError(410, "shard " + id + " was deleted, and its id cannot be used again")
-        : new HttpError(404, "there is no shard " + id + "; create it with PUT /shards/" + id);
+    Optional<String> address =
+        refused.replicas().stream().flatMap(host -> host.clientAddress().stream()).findFirst();
+    String query = exchange.getRequestURI().getRawQuery();
+    String target = exchange.getRequestURI().getRawPath() + (query == null ? "" : "?" + query);
+    address.ifPresent(
+        found -> exchange.getResponseHeaders().set("Location", "http://" + found + target));
+    return address.isPresent();
   }
 
   private static Throwable causeOf(RuntimeException e) {

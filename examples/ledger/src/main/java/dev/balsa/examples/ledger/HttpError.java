@@ -4,6 +4,8 @@ package dev.balsa.examples.ledger;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.shard.ShardException;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.NullMarked;
 
 /** A failed request. Only 500 and 504 leave open whether it was applied. */
@@ -18,6 +20,14 @@ final class HttpError extends RuntimeException {
     this.status = status;
   }
 
+  static HttpError unknownShard(long id) {
+    return new HttpError(404, "there is no shard " + id + "; create it with PUT /shards/" + id);
+  }
+
+  static HttpError deletedShard(long id) {
+    return new HttpError(410, "shard " + id + " was deleted, and its id cannot be used again");
+  }
+
   /** The error for what one of the library's futures failed with. */
   static HttpError of(Throwable failure) {
     String message = String.valueOf(failure.getMessage());
@@ -26,6 +36,20 @@ final class HttpError extends RuntimeException {
           503, "this attempt was not applied; repeat the same request at any member: " + message);
     } else if (failure instanceof OutcomeUnknownException) {
       return new HttpError(504, "may have been applied; repeat the same request: " + message);
+    } else if (failure instanceof TimeoutException) {
+      return new HttpError(
+          504,
+          "not finished after "
+              + Calls.WAIT_SECONDS
+              + " s; repeat the same request, or see GET /shards/ID/placement");
+    } else if (failure instanceof ShardException refused) {
+      return switch (refused.reason()) {
+        case UNKNOWN_SHARD -> new HttpError(404, message);
+        case UNKNOWN_HOST -> new HttpError(404, message.replace("addHost", "PUT /members/ID"));
+        case DELETED -> new HttpError(410, message);
+        case INVALID, CANCELLED -> new HttpError(409, message);
+        default -> new HttpError(503, message);
+      };
     } else if (failure instanceof RejectedException rejected) {
       return switch (rejected.reason()) {
         case INVALID_COMMAND -> new HttpError(400, message);

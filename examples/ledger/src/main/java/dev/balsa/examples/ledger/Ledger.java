@@ -1,125 +1,208 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger;
 
-import dev.balsa.examples.ledger.Catalog.Change;
-import dev.balsa.examples.ledger.Catalog.Status;
+import dev.balsa.examples.ledger.Accounts.Result;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
-import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.ShardException.Reason;
+import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.shard.Shards.Replica;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * One member's host, which runs the catalog and the shards that the catalog lists.
+ * One member's host and its shards.
  *
- * <p><b>Threads.</b> Safe for any thread.
+ * <p><b>Threads.</b> Safe for any thread but the host's own, because the calls block.
  */
 @NullMarked
-@SuppressWarnings("FutureReturnValueIgnored") // callbacks report their own failures
 final class Ledger implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(Ledger.class);
+  static final long MAX_ID = 9_999;
+
+  /** Each live shard holds a database open on its members. */
+  static final int MAX_LIVE = 100;
+
   private static final Duration RETRY_TIME = Duration.ofSeconds(5);
 
   final RaftHost host;
+  final Shards<Command, Result, Accounts> shards;
+  private final Set<Long> founders;
   private final Duration interestEvery;
-  private final Map<Long, CompletableFuture<Shard>> shards = new ConcurrentHashMap<>();
-  private final Catalog catalog = new Catalog(this::onStatus);
-  private final RaftNode<Applied<Status>> catalogNode;
-  private final TypedClient<Change, Status> catalogClient;
+  private final Map<Long, Shard> running = new ConcurrentHashMap<>();
+  private final Set<Long> creating = ConcurrentHashMap.newKeySet();
+  private final Migration migration;
 
-  Ledger(RaftHostBuilder builder, Duration interestEvery) throws IOException {
+  Ledger(RaftHostBuilder builder, Set<Long> founders, String httpAddress, Duration interestEvery)
+      throws IOException {
+    this.founders = founders;
     this.interestEvery = interestEvery;
     NodeListener jobs =
         new NodeListener() {
           @Override
           public void onLeaderReady(long group, long term) {
-            CompletableFuture<Shard> started = shards.get(group);
-            if (started != null) {
-              started.thenAccept(shard -> shard.onLeaderReady(term));
+            Shard shard = running.get(group);
+            if (shard != null) {
+              shard.onLeaderReady(term);
             }
           }
         };
     host = builder.listener(jobs).start();
     try {
-      catalogNode = host.group(Catalog.GROUP, catalog);
+      migration = new Migration(host, founders, this::onStart);
+      shards =
+          Shards.on(host, Command.CODEC, this::newMachine)
+              .clientAddress(httpAddress)
+              .onStart(this::onStart)
+              .start();
+      migration.start(shards);
     } catch (IOException | RuntimeException e) {
       host.close();
       throw e;
     }
-    catalogClient = TypedClient.of(Change.CODEC, catalogNode);
   }
 
-  /** Makes the host follow the catalog. A restart replays the creation of deleted shards too. */
-  private void onStatus(long id, Status status) {
-    if (status == Status.DELETED) {
-      shards.remove(id);
-      logFailure(host.forceDeleteGroup(id), "delete", id);
-    } else if (!shards.containsKey(id) && !host.isDeleted(id)) {
-      start(id);
+  private Accounts newMachine(long id) {
+    var unused = migration.release(id);
+    return new Accounts();
+  }
+
+  private void onStart(Replica<Result, Accounts> replica) {
+    RaftNode<Applied<Result>> node = replica.node();
+    Shard shard = new Shard(node, replica.machine(), RETRY_TIME, interestEvery);
+    running.put(node.group(), shard);
+    var unused =
+        node.terminated().whenComplete((done, failure) -> running.remove(node.group(), shard));
+    shard.onLeaderReady(node.readyTerm()); // the listener may have been called already
+  }
+
+  /** Creates a shard on the founders, unless it exists. */
+  void create(long id) {
+    migration.awaitImport();
+    Optional<ShardInfo> known = Calls.find(shards, id);
+    if (known.isEmpty()) {
+      migration.requireNotDeleted(id);
+      migration.requireUpgraded();
+      reserve(id);
+    } else if (live(known.get()).phase() != Phase.CREATING) {
+      return; // it may have left the founders
+    }
+    try {
+      Calls.await(shards.create(id, founders));
+    } finally {
+      creating.remove(id);
     }
   }
 
-  private void start(long id) {
-    // Registered first, because onLeaderReady can come before groupAsync has completed.
-    CompletableFuture<Shard> started = new CompletableFuture<>();
-    shards.put(id, started);
-    logFailure(started, "start", id);
-    Accounts accounts = new Accounts();
-    host.groupAsync(id, accounts)
-        .thenAccept(node -> started.complete(new Shard(node, accounts, RETRY_TIME, interestEvery)))
-        .exceptionally(
-            failure -> {
-              started.completeExceptionally(failure);
-              return null;
-            });
+  /** Creations in flight on other members are not counted. */
+  private synchronized void reserve(long id) {
+    Set<Long> others = new HashSet<>(creating);
+    others.addAll(liveShards());
+    others.remove(id);
+    if (others.size() >= MAX_LIVE) {
+      throw new HttpError(409, MAX_LIVE + " shards exist, which is the limit; delete one");
+    }
+    creating.add(id);
   }
 
-  private static void logFailure(CompletableFuture<?> step, String verb, long id) {
-    step.whenComplete(
-        (done, failure) -> {
-          if (failure != null) {
-            LOG.error(
-                "cannot {} shard {} until the next restart: {}", verb, id, failure.toString());
-          }
-        });
+  void delete(long id) {
+    boolean isOld = migration.delete(id);
+    if (Calls.find(shards, id).isPresent()) {
+      Calls.await(shards.delete(id));
+    } else if (!isOld && !migration.hasTombstone(id)) {
+      throw HttpError.unknownShard(id);
+    }
   }
 
-  CompletableFuture<Applied<Status>> change(long id, boolean create) {
-    return catalogClient.propose(new Change(id, create));
+  ShardInfo move(long id, long from, long to) {
+    placement(id);
+    migration.requireUpgraded();
+    return Calls.await(shards.move(id, from, to));
   }
 
-  CompletableFuture<List<Long>> liveShards() {
-    return catalogNode.read(catalog::live);
+  void addMember(long id, String address) {
+    migration.awaitImport(); // the new member will know only the new catalog
+    migration.requireUpgraded();
+    Calls.await(shards.addHost(id, address).thenApply(done -> id));
   }
 
-  /** Linearizable. When it completes, {@link #shard} is at least as recent. */
-  CompletableFuture<Status> status(long id) {
-    return catalogNode.read(() -> catalog.status(id));
+  List<Long> liveShards() {
+    migration.awaitImport();
+    return shards.list().join().stream().map(ShardInfo::id).filter(id -> id <= MAX_ID).toList();
   }
 
-  /** This member's replica, done once it has started; null if the member knows no such shard. */
-  @Nullable CompletableFuture<Shard> shard(long id) {
-    return shards.get(id);
+  /** Linearizable. Fails with 404 or 410 unless the shard is live. */
+  ShardInfo placement(long id) {
+    Optional<ShardInfo> known = Calls.find(shards, id);
+    if (known.isEmpty()) {
+      migration.awaitImport();
+      migration.requireNotDeleted(id);
+      known = Calls.find(shards, id);
+    }
+    return live(known.orElseThrow(() -> HttpError.unknownShard(id)));
+  }
+
+  private static ShardInfo live(ShardInfo shard) {
+    if (shard.phase() == Phase.DELETED) {
+      throw HttpError.deletedShard(shard.id());
+    }
+    return shard;
+  }
+
+  /** This member's replica. Fails with {@code NOT_HERE} if other members serve the shard. */
+  Shard shard(long id, boolean mayBeStale) {
+    if (!migration.serves(id, mayBeStale)) {
+      // This member's catalog may lag, and not show a deletion that is confirmed.
+      boolean isPlacedHere = false;
+      if (!mayBeStale || !running.containsKey(id)) {
+        ShardInfo placement = placement(id);
+        isPlacedHere =
+            placement.phase() == Phase.READY && placement.replicas().contains(host.self().id());
+      }
+      awaitReplica(id, isPlacedHere);
+    }
+    Shard shard = running.get(id);
+    if (shard == null) {
+      throw new HttpError(
+          503, "shard " + id + " is not running here; repeat the request at any member");
+    }
+    return shard;
+  }
+
+  private void awaitReplica(long id, boolean isPlacedHere) {
+    try {
+      shards.replica(id).join();
+    } catch (CompletionException e) {
+      // Members whose replicas have failed would redirect to each other forever.
+      if (isPlacedHere && Calls.failedWith(e, Reason.NOT_HERE)) {
+        throw new HttpError(
+            503, "shard " + id + " did not start here; use another member: " + e.getCause());
+      }
+      throw e;
+    }
   }
 
   /** Completes when the catalog stops: with the host, or by a failure of its own. */
   CompletableFuture<Void> terminated() {
-    return catalogNode.terminated();
+    return shards.catalog().terminated();
   }
 
   @Override
   public void close() {
+    migration.close();
     host.close();
   }
 }

@@ -19,9 +19,11 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.NativeLibraryLoader;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
@@ -58,13 +60,20 @@ public final class LedgerMember implements Callable<Integer> {
           "Entries between log compactions, and kept after one; at most 1 MiB each. Default: ${DEFAULT-VALUE}.")
   int logEntries = 10_000;
 
+  @Option(
+      names = "--join-as",
+      paramLabel = "HOST:PORT",
+      description =
+          "For a member that is no founder: its loopback address for its peers. Admit it with PUT /members/ID.")
+  @Nullable String joinAs;
+
   @Option(names = "--help", usageHelp = true, description = "Print this help.")
   boolean help;
 
   @Parameters(
       arity = "1..*",
       paramLabel = "ID=HOST:PORT",
-      description = "Every member's loopback address for its peers.")
+      description = "Every founding member's loopback address for its peers.")
   String[] peers;
 
   private LedgerMember() {}
@@ -84,8 +93,14 @@ public final class LedgerMember implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Members members = Members.of(peers);
+    Map<Long, String> founders = members.addresses();
+    String address = joinAs == null ? founders.getOrDefault(id, "") : joinAs;
     require(
-        members.addresses().containsKey(id), "--id " + id + " is not among " + members.addresses());
+        !address.isEmpty(),
+        "--id " + id + " is not among " + founders + "; a further member needs --join-as");
+    require(
+        joinAs == null || !founders.containsKey(id),
+        "--id " + id + " is among the founders " + founders + "; omit --join-as, or use a new id");
     require(http >= 1 && http <= 65_535, "--http must be 1 to 65535, but is " + http);
     require(interestMillis >= 1, "--interest-millis must be at least 1, but is " + interestMillis);
     require(logEntries >= 1, "--log-entries must be at least 1, but is " + logEntries);
@@ -95,14 +110,13 @@ public final class LedgerMember implements Callable<Integer> {
     NativeLibraryLoader.getInstance()
         .loadLibrary(Files.createDirectories(data).toAbsolutePath().toString());
 
-    NettyTransport transport = NettyTransport.builder().bind(members.addresses().get(id)).build();
+    NettyTransport transport = NettyTransport.builder().bind(address).build();
     RaftHostBuilder builder =
         RaftHost.builder()
             .self(id)
             .storage(Wal.in(WalConfig.of(data.resolve("log")).withSegmentBytes(LOG_BYTES)))
             .machineDirectory(data.resolve("shards"))
             .transport(transport)
-            .bootstrap(members, "ledger")
             .options(
                 o ->
                     o.applyThreads(4)
@@ -110,7 +124,14 @@ public final class LedgerMember implements Callable<Integer> {
                         .trailingEntries(logEntries)
                         .snapshotEveryBytes(LOG_BYTES)
                         .trailingBytes(LOG_BYTES));
-    try (Ledger ledger = new Ledger(builder, Duration.ofMillis(interestMillis))) {
+    if (joinAs == null) {
+      builder.bootstrap(members, "ledger");
+    } else {
+      builder.join(founders.values().toArray(String[]::new));
+    }
+    try (Ledger ledger =
+        new Ledger(
+            builder, founders.keySet(), "localhost:" + http, Duration.ofMillis(interestMillis))) {
       Runtime.getRuntime().addShutdownHook(new Thread(ledger::close));
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
       ledger.host.metrics().visit(new Metrics(registry));

@@ -22,9 +22,34 @@ record Request(HttpExchange exchange) {
               DeserializationFeature.FAIL_ON_TRAILING_TOKENS,
               DeserializationFeature.FAIL_ON_READING_DUP_TREE_KEY);
   private static final int MAX_BODY_BYTES = 1024;
+  private static final long MAX_NUMBER = 999_999_999_999_999_999L;
+
+  record Move(long from, long to) {}
 
   long shard() {
-    return number("a shard id", segment(2), 1, Catalog.MAX_ID);
+    return number("a shard id", segment(2), 1, Ledger.MAX_ID);
+  }
+
+  long member() {
+    return number("a member id", segment(2), 1, MAX_NUMBER);
+  }
+
+  String address() throws IOException {
+    String address = body("address").get("address").asText();
+    // The peers have no TLS, and every member will connect to this address.
+    require(
+        address.matches(
+            "(localhost|127(\\.(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])){3}|\\[::1]):[0-9]+"),
+        "address must be a loopback HOST:PORT, such as 127.0.0.1:7104, but is '" + address + "'");
+    number("the port", address.substring(address.lastIndexOf(':') + 1), 1, 65_535);
+    return address;
+  }
+
+  Move move() throws IOException {
+    JsonNode body = body("from", "to");
+    return new Move(
+        number("from", body.get("from").toString(), 1, MAX_NUMBER),
+        number("to", body.get("to").toString(), 1, MAX_NUMBER));
   }
 
   String account() {
@@ -41,7 +66,7 @@ record Request(HttpExchange exchange) {
       return OptionalLong.empty();
     }
     require(query.startsWith("index="), "the only query parameter is index, but got " + query);
-    return OptionalLong.of(number("index", query.substring(6), 0, 999_999_999_999_999_999L));
+    return OptionalLong.of(number("index", query.substring(6), 0, MAX_NUMBER));
   }
 
   String key() {

@@ -10,6 +10,7 @@ import dev.balsa.raft.service.TypedClient;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -27,6 +28,7 @@ class Shard {
   private final RaftNode<Applied<Result>> node;
   private final Accounts accounts;
   private final Duration interestEvery;
+  private final AtomicLong jobTerm = new AtomicLong();
 
   Shard(RaftNode<Applied<Result>> node, Accounts accounts, Duration retry, Duration interestEvery) {
     this.client = TypedClient.of(Command.CODEC, node).withRetryTime(retry);
@@ -46,8 +48,15 @@ class Shard {
     return index.isPresent() ? node.readAtLeast(index.getAsLong(), read) : node.read(read);
   }
 
-  /** Starts the job. A ready leader has applied every period that earlier leaders accrued. */
+  /** Starts the job, once per term: a second one would accrue each period again. */
   void onLeaderReady(long term) {
+    if (jobTerm.getAndAccumulate(term, Math::max) < term) {
+      startJob(term);
+    }
+  }
+
+  /** A ready leader has applied every period that earlier leaders accrued. */
+  private void startJob(long term) {
     node.readLocally(accounts::summary)
         .whenComplete(
             (summary, failure) ->
@@ -55,7 +64,7 @@ class Shard {
                     term,
                     failure == null
                         ? () -> accrue(term, summary.lastPeriod() + 1)
-                        : () -> onLeaderReady(term)));
+                        : () -> startJob(term)));
   }
 
   private void accrue(long term, long period) {

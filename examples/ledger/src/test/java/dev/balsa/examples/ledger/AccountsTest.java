@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.examples.ledger.Accounts.Summary;
-import dev.balsa.examples.ledger.Catalog.Change;
-import dev.balsa.examples.ledger.Catalog.Status;
 import dev.balsa.examples.ledger.Command.AccrueInterest;
 import dev.balsa.examples.ledger.Command.Deposit;
+import dev.balsa.examples.ledger.OldCatalog.Change;
+import dev.balsa.examples.ledger.OldCatalog.Status;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.spi.MachineContext;
@@ -82,9 +82,9 @@ class AccountsTest {
   }
 
   @Test
-  void theCatalogLimitsLiveShards() {
-    Catalog catalog = new Catalog((shard, status) -> {});
-    for (int shard = 1; shard <= Catalog.MAX_LIVE; shard++) {
+  void theOldCatalogLimitsLiveShards() {
+    OldCatalog catalog = new OldCatalog((shard, status) -> {});
+    for (int shard = 1; shard <= OldCatalog.MAX_LIVE; shard++) {
       assertThat(catalog.apply(new Change(shard, true), shard)).isEqualTo(Status.LIVE);
     }
 

@@ -6,11 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.service.SessionLimits;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.logging.Logger;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,12 +130,42 @@ class HttpApiTest {
     assertThat(member.send("POST", shard + "/deposits", "a", " ".repeat(1025))).startsWith("413");
     assertThat(member.deposit(id, null, 1)).startsWith("400").contains("Idempotency-Key");
     assertThat(member.deposit(id, "k".repeat(256), 1)).startsWith("400").contains("1 to 255");
-    assertThat(member.send("PUT", "/shards/" + Catalog.GROUP))
+    assertThat(member.send("PUT", "/shards/" + OldCatalog.GROUP))
         .startsWith("400")
         .contains("1 to 9999");
     assertThat(member.send("GET", shard + "?index=-1")).startsWith("400").contains("index must be");
     assertThat(member.send("GET", shard + "?idnex=1")).startsWith("400").contains("idnex");
     assertThat(member.send("GET", shard + "/deposits")).startsWith("404").contains("no route");
+  }
+
+  @Test
+  void refusesBadMovesAndMembers() throws Exception {
+    assertThat(member.send("POST", shard + "/move", null, "{'from':1,'to':7}"))
+        .startsWith("404")
+        .contains("no host 7", "PUT /members/ID");
+    assertThat(member.send("POST", shard + "/move", null, "{'from':1,'to':1}")).startsWith("409");
+    assertThat(member.send("POST", shard + "/move", null, "{'from':1,'to':0}")).startsWith("400");
+    assertThat(member.send("PUT", "/members/2", null, "{'address':'no address'}"))
+        .startsWith("400")
+        .contains("loopback");
+    assertThat(member.send("DELETE", shard + "/move")).startsWith("200");
+    assertThat(member.send("GET", shard + "/placement")).contains("'phase':'READY','replicas':[1]");
+  }
+
+  @Test
+  @Tag("slow")
+  void limitsLiveShards(@TempDir Path root) throws Exception {
+    try (TestMember full = new TestMember(1, TestMember.onFreePorts(1), root)) {
+      LongStream.rangeClosed(1, Ledger.MAX_LIVE)
+          .mapToObj(each -> full.ledger.shards.create(each, Set.of(1L)))
+          .toList()
+          .forEach(CompletableFuture::join);
+
+      assertThat(full.send("PUT", "/shards/101")).startsWith("409");
+      assertThat(full.send("PUT", "/shards/100")).startsWith("200");
+      assertThat(full.send("DELETE", "/shards/100")).startsWith("200");
+      assertThat(full.send("PUT", "/shards/101")).startsWith("200");
+    }
   }
 
   @Test
@@ -164,8 +198,7 @@ class HttpApiTest {
   void aFullKeyTableIsTooManyRequests() throws Exception {
     member
         .ledger
-        .shard(id)
-        .join()
+        .shard(id, false)
         .client
         .changeLimits(SessionLimits.DEFAULT.withMaxBytes(1024))
         .join();

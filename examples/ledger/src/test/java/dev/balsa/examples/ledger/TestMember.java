@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
@@ -18,6 +19,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.Callable;
 
 /** A member in the test's JVM, over the real WAL, transport, RocksDB and HTTP server. */
 final class TestMember implements AutoCloseable {
@@ -29,29 +31,46 @@ final class TestMember implements AutoCloseable {
   private final HttpServer server;
 
   TestMember(long id, Members members, Path root) throws IOException {
-    Path data = root.resolve("member-" + id);
-    NettyTransport transport = NettyTransport.builder().bind(members.addresses().get(id)).build();
+    NettyTransport transport = transport(id, members);
+    server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
     ledger =
         new Ledger(
-            RaftHost.builder()
-                .self(id)
-                .storage(Wal.in(data.resolve("log")))
-                .machineDirectory(data.resolve("shards"))
-                .transport(transport)
-                .bootstrap(members)
-                .options(
-                    o ->
-                        o.applyThreads(2)
-                            .tick(Duration.ofMillis(30))
-                            .snapshotEvery(20)
-                            .trailingEntries(2)),
+            host(id, members, root).transport(transport),
+            members.addresses().keySet(),
+            "127.0.0.1:" + server.getAddress().getPort(),
             Duration.ofDays(1));
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     ledger.host.metrics().visit(new Metrics(registry));
     transport.visitMetrics(new Metrics(registry));
-    server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
     server.createContext("/", new HttpApi(ledger, registry));
     server.start();
+  }
+
+  static NettyTransport transport(long id, Members members) {
+    return NettyTransport.builder().bind(members.addresses().get(id)).build();
+  }
+
+  static RaftHostBuilder host(long id, Members members, Path root) {
+    Path data = root.resolve("member-" + id);
+    return RaftHost.builder()
+        .self(id)
+        .storage(Wal.in(data.resolve("log")))
+        .machineDirectory(data.resolve("shards"))
+        .bootstrap(members)
+        .options(
+            o ->
+                o.applyThreads(2).tick(Duration.ofMillis(30)).snapshotEvery(20).trailingEntries(2));
+  }
+
+  /** Repeats a request while an election leaves it refused or unknown. */
+  static String definite(Callable<String> request) throws Exception {
+    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+    String reply = request.call();
+    while (reply.matches("50[34] .*") && deadline - System.nanoTime() > 0) {
+      Thread.sleep(20);
+      reply = request.call();
+    }
+    return reply;
   }
 
   static Members onFreePorts(int count) throws IOException {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger;
 
+import static dev.balsa.examples.ledger.TestMember.definite;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.shard.Shards;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,15 +50,6 @@ class ThreeMembersTest {
     }
   }
 
-  /** Repeats a request while an election leaves it refused or unknown. */
-  private static String definite(Callable<String> request) throws Exception {
-    String reply = request.call();
-    for (int retry = 0; retry < 10 && reply.matches("50[34] .*"); retry++) {
-      reply = request.call();
-    }
-    return reply;
-  }
-
   private void assertHasOnly(int id, long shard, long balance, long... deleted) throws Exception {
     TestMember member = members[id];
     assertThat(definite(() -> member.send("GET", "/shards")))
@@ -65,6 +57,9 @@ class ThreeMembersTest {
     assertThat(definite(() -> member.send("GET", "/shards/" + shard + "/accounts/alice")))
         .isEqualTo("200 {'balance':" + balance + "}");
     for (long gone : deleted) {
+      for (int i = 0; i < 3_000 && !member.ledger.host.isDeleted(gone); i++) {
+        Thread.sleep(20);
+      }
       member.ledger.host.stopGroup(gone).join(); // runs after the deletion
       assertThat(member.ledger.host.isDeleted(gone)).isTrue();
       assertThat(root.resolve("member-" + id + "/shards/group-" + gone)).doesNotExist();
@@ -98,7 +93,7 @@ class ThreeMembersTest {
     for (int id = 1; id <= 2; id++) {
       TestMember member = members[id];
       assertHasOnly(id, 4, 30, 1, 2, 3);
-      for (long group : new long[] {Catalog.GROUP, 4}) {
+      for (long group : new long[] {Shards.CATALOG_GROUP, 4}) {
         member.ledger.host.find(group).orElseThrow().takeSnapshot().join();
       }
     }

@@ -26,6 +26,7 @@ final class Client {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   final AtomicLong retries = new AtomicLong();
+  final AtomicLong redirects = new AtomicLong();
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private final Processes members;
@@ -42,6 +43,10 @@ final class Client {
     HttpRequest.Builder request =
         HttpRequest.newBuilder().header("Idempotency-Key", key).POST(BodyPublishers.ofString(body));
     return JSON.readTree(send(ANY, request, path, 200));
+  }
+
+  void put(String path, String body) throws IOException, InterruptedException {
+    send(ANY, HttpRequest.newBuilder().PUT(BodyPublishers.ofString(body)), path, 200);
   }
 
   String send(int member, String method, String path, int expectedStatus)
@@ -62,6 +67,15 @@ final class Client {
       request.uri(URI.create("http://127.0.0.1:" + port + path)).timeout(Duration.ofSeconds(20));
       try {
         HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());
+        // A request for one member checks that member's replica, so it follows no redirect.
+        if (member == ANY && response.statusCode() == 307) {
+          redirects.incrementAndGet();
+          request.uri(URI.create(response.headers().firstValue("Location").orElseThrow()));
+          response = http.send(request.build(), BodyHandlers.ofString());
+          if (response.statusCode() == 307) {
+            continue; // the shard has just left that member
+          }
+        }
         last = response.statusCode() + " " + response.body().strip();
         if (response.statusCode() == expectedStatus) {
           return response.body();

@@ -3,6 +3,7 @@ package dev.balsa.examples.ledger.demo;
 
 import static dev.balsa.examples.ledger.demo.Client.ANY;
 import static dev.balsa.examples.ledger.demo.Processes.IDS;
+import static dev.balsa.examples.ledger.demo.Processes.JOINER;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
@@ -14,13 +15,17 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.NullMarked;
 
-/** Makes deposits while it kills and restarts members, then checks every balance on each. */
+/**
+ * Makes deposits while it kills and restarts members and moves a shard, then checks every replica.
+ */
 @NullMarked
 public final class Demo {
   /** So short that the log no longer holds what a killed member has missed. */
   private static final int LOG_ENTRIES = 20;
 
   private static final int DELETED_SHARD = 9;
+  private static final int MOVED_SHARD = 2;
+  private static final int SOURCE = 1;
 
   private final long started = System.nanoTime();
   private final Processes members;
@@ -71,13 +76,15 @@ public final class Demo {
     for (int id : IDS) {
       killAndRestart(id);
     }
+    moveShard();
     tellers.stop();
     say(
-        "made %s deposits and %s transfers, with %s retries and %s deliberate repeats",
-        tellers.deposits, tellers.transfers, client.retries, tellers.repeats);
+        "made %s deposits and %s transfers, with %s retries, %s redirects and %s deliberate repeats",
+        tellers.deposits, tellers.transfers, client.retries, client.redirects, tellers.repeats);
     for (int id : IDS) {
       verify(id);
     }
+    verify(JOINER);
     say("OK: every balance is right on every member");
   }
 
@@ -104,9 +111,38 @@ public final class Demo {
     say("restarted member %s; it caught up from checkpoints of %s bytes", id, bytes);
   }
 
+  private void moveShard() throws Exception {
+    client.put("/members/" + JOINER, "{\"address\":\"" + members.peerAddress(JOINER) + "\"}");
+    members.start(JOINER);
+    await("member " + JOINER + " to join", () -> members.isServing(JOINER));
+    say("member %s has joined", JOINER);
+    JsonNode placement =
+        client.post(
+            "/shards/" + MOVED_SHARD + "/move",
+            "move",
+            "{\"from\":%s,\"to\":%s}".formatted(SOURCE, JOINER));
+    say(
+        "moved shard %s from member %s to member %s under load; it is on %s",
+        MOVED_SHARD, SOURCE, JOINER, placement.path("replicas"));
+    awaitDeposits(LOG_ENTRIES);
+  }
+
+  private Path files(int id, int shard) {
+    return members.data(id).resolve("shards").resolve("group-" + shard);
+  }
+
+  private void verifyAbsent(int id, int shard, int status) throws Exception {
+    client.send(id, "GET", "/shards/" + shard, status);
+    await("member " + id + " to delete shard " + shard, () -> !Files.exists(files(id, shard)));
+  }
+
   private void verify(int id) throws Exception {
     StringBuilder totals = new StringBuilder();
     for (int shard : tellers.shards) {
+      if (id == (shard == MOVED_SHARD ? SOURCE : JOINER)) {
+        verifyAbsent(id, shard, 307);
+        continue;
+      }
       String where = "member " + id + ", shard " + shard;
       long total = 0;
       for (String account : Tellers.ACCOUNTS) {
@@ -120,14 +156,10 @@ public final class Demo {
       requireEqual(where + ", total", summary.path("total"), total);
       requireEqual(where + ", interest periods", summary.path("periodsAccrued"), periods);
       require(periods > 0, where + " has accrued no interest");
+      require(Files.exists(files(id, shard)), where + " is not in " + files(id, shard));
       totals.append(" %s=%s".formatted(shard, total));
     }
-    client.send(id, "GET", "/shards/" + DELETED_SHARD, 410);
-    Path shards = members.data(id).resolve("shards");
-    require(Files.exists(shards.resolve("group-1")), "shard 1 is not in " + shards);
-    await(
-        "member " + id + " to delete its files",
-        () -> !Files.exists(shards.resolve("group-" + DELETED_SHARD)));
+    verifyAbsent(id, DELETED_SHARD, 410);
     say("member %s has the right totals:%s; shard %s is gone", id, totals, DELETED_SHARD);
   }
 

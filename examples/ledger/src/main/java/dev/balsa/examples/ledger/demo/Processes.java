@@ -18,18 +18,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Three member processes in a temporary directory.
+ * The processes of three founders and a fourth member, in a temporary directory.
  *
  * <p><b>Threads.</b> Safe for any thread; a shutdown hook calls {@link #close}.
  */
 @NullMarked
 final class Processes implements AutoCloseable {
   static final List<Integer> IDS = List.of(1, 2, 3);
+  static final int JOINER = 4;
 
   /** The members that serve HTTP. */
   final List<Integer> up = new CopyOnWriteArrayList<>();
 
-  private final List<Integer> ports = freePorts(2 * IDS.size());
+  private final List<Integer> ports = freePorts(2 * JOINER);
   private final List<String> options;
   private final Map<Integer, Process> processes = new HashMap<>();
   final Path directory;
@@ -59,7 +60,11 @@ final class Processes implements AutoCloseable {
   }
 
   int httpPort(int id) {
-    return ports.get(IDS.size() + id - 1);
+    return ports.get(JOINER + id - 1);
+  }
+
+  String peerAddress(int id) {
+    return "127.0.0.1:" + ports.get(id - 1);
   }
 
   Path data(int id) {
@@ -83,7 +88,10 @@ final class Processes implements AutoCloseable {
     command.addAll(List.of(System.getProperty("java.class.path"), LedgerMember.class.getName()));
     command.addAll(List.of("--id=" + id, "--data=" + data(id), "--http=" + httpPort(id)));
     command.addAll(options);
-    IDS.forEach(peer -> command.add(peer + "=127.0.0.1:" + ports.get(peer - 1)));
+    if (id == JOINER) {
+      command.add("--join-as=" + peerAddress(id));
+    }
+    IDS.forEach(peer -> command.add(peer + "=" + peerAddress(peer)));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     processes.put(id, builder.redirectOutput(log(id).toFile()).start());
   }
@@ -131,7 +139,7 @@ final class Processes implements AutoCloseable {
       return;
     }
     closed = true;
-    IDS.forEach(this::kill);
+    List.copyOf(processes.keySet()).forEach(this::kill);
     try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);

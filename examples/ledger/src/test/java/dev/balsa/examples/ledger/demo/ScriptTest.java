@@ -83,7 +83,8 @@ class ScriptTest {
   void theDemoPassesAndLeavesNothingBehind() throws Exception {
     start("demo");
 
-    assertThat(finish(0)).contains("killed member 3", "caught up from checkpoints", "OK: every");
+    assertThat(finish(0))
+        .contains("killed member 3", "caught up from checkpoints", "moved shard 2", "OK: every");
     assertThat(children).hasSizeGreaterThanOrEqualTo(6);
   }
 

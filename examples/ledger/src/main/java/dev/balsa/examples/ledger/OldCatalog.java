@@ -10,17 +10,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The state machine that says which shards exist. An id goes from absent to live to deleted and
- * never back, so a change is safe to repeat without an idempotency key.
+ * The catalog of release c2f0d16d, which only {@link Migration} runs. Its stored commands must
+ * apply as they did. An id goes from absent to live to deleted and never back.
  */
 @NullMarked
-final class Catalog extends TypedStateMachine<Catalog.Change, Catalog.Status, Catalog.State> {
-  /** A shard's id is its group id, from 1 to this. */
-  static final long MAX_ID = 9_999;
-
-  static final long GROUP = MAX_ID + 1;
-
-  /** Each live shard holds a database open on every member. */
+final class OldCatalog
+    extends TypedStateMachine<OldCatalog.Change, OldCatalog.Status, OldCatalog.State> {
+  static final long GROUP = 10_000;
   static final int MAX_LIVE = 100;
 
   enum Status {
@@ -40,7 +36,7 @@ final class Catalog extends TypedStateMachine<Catalog.Change, Catalog.Status, Ca
   private final BiConsumer<Long, Status> onStatus;
 
   /** {@code onStatus} also receives replayed changes, so it must be idempotent, and not block. */
-  Catalog(BiConsumer<Long, Status> onStatus) {
+  OldCatalog(BiConsumer<Long, Status> onStatus) {
     super(Change.CODEC, Codec.of(Status.class), Codec.of(State.class));
     this.onStatus = onStatus;
   }
