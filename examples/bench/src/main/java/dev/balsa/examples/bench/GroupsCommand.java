@@ -2,6 +2,7 @@
 package dev.balsa.examples.bench;
 
 import dev.balsa.examples.bench.groups.GroupsBenchmark;
+import dev.balsa.examples.bench.groups.MovesBenchmark;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +20,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "groups",
     description = {
-      "Starts three host processes for each size and creates that many groups. Measures the time to create and to delete one more, idle CPU, leaders per host, heap per group, and the disk space that deleting groups frees."
+      "Starts three host processes for each size and creates that many groups. Measures the time to create and to delete one more, idle CPU, leaders per host, heap per group, and the disk space that deleting groups frees.",
+      "Then starts four hosts with that many shards, and moves shards under keyed writes. Fails if a write fails, is lost or is applied twice."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class)
@@ -37,7 +39,7 @@ final class GroupsCommand implements Callable<Integer> {
       defaultValue = "200",
       paramLabel = "COUNT",
       description =
-          "Groups to create and delete one at a time, after as many to warm up. Default: ${DEFAULT-VALUE}.")
+          "Groups to create and delete, and shards to move, one at a time, after as many to warm up. Default: ${DEFAULT-VALUE}.")
   private int samples;
 
   @Option(
@@ -55,6 +57,9 @@ final class GroupsCommand implements Callable<Integer> {
           "Data in the groups whose deletion frees disk space, 2 MB each. Default: ${DEFAULT-VALUE}.")
   private int dataMegabytes;
 
+  @Option(names = "--only-moves", description = "Measure only the moves of shards.")
+  private boolean onlyMoves;
+
   @Mixin private SizeReport report;
   @Spec private CommandSpec spec;
 
@@ -67,7 +72,13 @@ final class GroupsCommand implements Callable<Integer> {
     report.run(
         spec,
         sizes,
-        new GroupsBenchmark(sizes, samples, Duration.ofMillis(idleMillis), dataMegabytes)::run);
+        (directory, figures) -> {
+          if (!onlyMoves) {
+            new GroupsBenchmark(sizes, samples, Duration.ofMillis(idleMillis), dataMegabytes)
+                .run(directory, figures);
+          }
+          new MovesBenchmark(sizes, samples).run(directory, figures);
+        });
     return 0;
   }
 }

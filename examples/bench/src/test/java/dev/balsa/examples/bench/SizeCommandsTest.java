@@ -49,6 +49,9 @@ class SizeCommandsTest {
     assertThat(after("delete one group, ms")).isPositive();
     assertThat(after("disk with data, MB") - after("disk after deleting its groups, MB"))
         .isGreaterThan(3.9);
+    assertThat(after("move one shard under load, ms")).isPositive();
+    assertThat(after("keyed writes during moves")).isPositive();
+    assertThat(after("failed keyed writes")).isZero();
     assertThat(directory).isEmptyDirectory();
   }
 

@@ -14,7 +14,7 @@ import java.util.LongSummaryStatistics;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Three {@link GroupsHost} processes, and the number of groups that they are measured with. */
+/** Host processes, and the number of groups that they are measured with. */
 @NullMarked
 final class GroupsCluster implements AutoCloseable {
   private static final int HOSTS = 3;
@@ -38,10 +38,14 @@ final class GroupsCluster implements AutoCloseable {
   }
 
   void start() throws IOException {
+    start(GroupsHost.class, HOSTS);
+  }
+
+  void start(Class<?> main, int count) throws IOException {
     Files.createDirectories(directory);
-    List<String> addresses = MemberJvm.reserveAddresses(HOSTS);
-    for (int id = 1; id <= HOSTS; id++) {
-      hosts.add(new MemberJvm(GroupsHost.class, id, directory, List.of(), addresses));
+    List<String> addresses = MemberJvm.reserveAddresses(count);
+    for (int id = 1; id <= count; id++) {
+      hosts.add(new MemberJvm(main, id, directory, List.of(), addresses));
     }
   }
 
