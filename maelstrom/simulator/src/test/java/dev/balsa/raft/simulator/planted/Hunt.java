@@ -105,15 +105,15 @@ final class Hunt {
     if (FOCUSED.containsKey(area)) {
       return run(FOCUSED.get(area), SEEDS, cpuAtMost);
     }
-    if (needsSwarm || area.equals("operator")) {
-      return run(needsSwarm ? Profile.SWARM.name() : area, SEEDS, cpuAtMost);
+    if (needsSwarm || PROFILES.containsKey(area)) {
+      return run(PROFILES.getOrDefault(area, Profile.SWARM.name()), SEEDS, cpuAtMost);
     }
     Find inStories = run("all", Profile.all().size(), cpuAtMost);
     Duration left = cpuAtMost.minusSeconds(inStories.cpuSeconds());
     if (inStories.isCaught() || left.compareTo(Duration.ZERO) <= 0) {
       return inStories;
     }
-    return run(PROFILES.getOrDefault(area, Profile.SWARM.name()), SEEDS, left).after(inStories);
+    return run(Profile.SWARM.name(), SEEDS, left).after(inStories);
   }
 
   private Find run(String profile, long seeds, Duration cpuAtMost)
