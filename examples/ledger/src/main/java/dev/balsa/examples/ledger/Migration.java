@@ -76,9 +76,8 @@ final class Migration implements AutoCloseable {
   void start(Shards<?, ?, ?> target) throws IOException {
     shards = target;
     if (host.storedGroups().contains(OldCatalog.GROUP)) {
-      // The new catalog has no quorum until most members are upgraded, but the shards need this
-      // vote.
-      startsGroups = !isUpgraded(host.self().id());
+      // The import waits for all members, and until then the shards need this one's vote.
+      startsGroups = !founders.stream().allMatch(this::isUpgraded);
       node = host.group(OldCatalog.GROUP, catalog);
       thread.setDaemon(true);
       thread.start();
@@ -119,7 +118,8 @@ final class Migration implements AutoCloseable {
     String lastProblem = "";
     do {
       try {
-        if (!pending.isEmpty()) {
+        // With a member missing, an adoption can be refused after its group was stopped.
+        if (!pending.isEmpty() && founders.stream().allMatch(this::isUpgraded)) {
           catchUp(); // a replay shows deleted shards as live
           pending.forEach(
               (id, status) -> {
@@ -132,7 +132,7 @@ final class Migration implements AutoCloseable {
         if (!thread.isInterrupted() && !lastProblem.equals(e.toString())) {
           lastProblem = e.toString();
           LOG.warn(
-              "the import of the old catalog needs a majority of upgraded members, and will retry: {}",
+              "the import of the old catalog has failed at one step, and will repeat that step: {}",
               lastProblem);
         }
       }
@@ -143,7 +143,7 @@ final class Migration implements AutoCloseable {
     Optional<ShardInfo> known = Calls.find(shards, id);
     if (known.isEmpty() && !isAdopting(id)) {
       release(id).join();
-      // Not awaited: it does not complete while an old member leads the shard.
+      // Not awaited: the shards elect their leaders at the same time.
       adoptions.put(id, shards.create(id, founders));
     }
     return known.isPresent() && known.get().phase() != Phase.CREATING;

@@ -100,9 +100,14 @@ class MigrationTest {
       try (TestMember first = new TestMember(1, peers, root)) {
         assertThat(definite(() -> first.deposit(1, "b", 1))).startsWith("200 {'balance':6,");
         third.shutdown();
+        third.terminated().join();
         try (TestMember second = new TestMember(2, peers, root)) {
-          assertWhole(second);
+          assertThat(definite(() -> second.deposit(2, "b", 1))).startsWith("200 {'balance':6,");
           assertThat(second.send("PUT", "/shards/4")).startsWith("503");
+          try (TestMember last = new TestMember(3, peers, root)) {
+            assertWhole(last);
+            assertWhole(second);
+          }
         }
       }
     }
