@@ -14,6 +14,7 @@ import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -35,11 +36,16 @@ final class Administration {
 
   private final Cluster cluster;
   private final Catalog catalog;
+
+  /** Listing the stored groups for each creation would be slow on a large host. */
+  private final Set<Long> storedAtStart;
+
   private long calls;
 
   Administration(Cluster cluster) {
     this.cluster = cluster;
     this.catalog = cluster.catalog();
+    this.storedAtStart = cluster.host().storedGroups();
   }
 
   <T extends @Nullable Object> CompletableFuture<T> whenCurrent(Consumer<Dispatcher.Task<T>> step) {
@@ -74,7 +80,7 @@ final class Administration {
         });
   }
 
-  CompletableFuture<ShardInfo> create(long id, List<Long> hosts) {
+  CompletableFuture<ShardInfo> create(long id, List<Long> hosts, boolean adopts) {
     return whenCurrent(
         task -> {
           if (id < 1 || id >= Shards.CATALOG_GROUP) {
@@ -87,15 +93,8 @@ final class Administration {
           }
           hosts.forEach(cluster::requireHost);
           boolean isNew = !catalog.shards.containsKey(id);
-          RaftHost own = cluster.host();
-          if (isNew
-              && (own.find(id).isPresent()
-                  || own.isDeleted(id)
-                  || (!hosts.contains(cluster.self()) && own.storedGroups().contains(id)))) {
-            throw Catalog.invalid(
-                "this host has, or has deleted, a group "
-                    + id
-                    + " that is no shard; choose another id, or, to adopt it, stop it and name its members");
+          if (isNew) {
+            requireUsableId(id, hosts, adopts);
           }
           whenReachable(
               task,
@@ -105,7 +104,7 @@ final class Administration {
               () ->
                   propose(
                       task,
-                      new Change.Create(id, hosts),
+                      new Change.Create(id, hosts, adopts),
                       operation ->
                           task.await(
                               id,
@@ -114,12 +113,29 @@ final class Administration {
         });
   }
 
-  /** A founder that has never started would hold the shard at feature level 0. */
+  private void requireUsableId(long id, List<Long> hosts, boolean adopts) {
+    RaftHost own = cluster.host();
+    boolean isStored =
+        (adopts ? own.storedGroups() : storedAtStart).contains(id) || own.find(id).isPresent();
+    if (adopts && (!isStored || own.find(id).isPresent() || !hosts.contains(cluster.self()))) {
+      throw Catalog.invalid(
+          "to adopt group " + id + ", stop it, name its members, and call this on one of them");
+    } else if (!adopts && (isStored || own.isDeleted(id))) {
+      throw Catalog.invalid(
+          "this host has, or has deleted, a group "
+              + id
+              + " that is no shard; choose another id, or adopt it");
+    }
+  }
+
+  /** An added host that has never started would hold the shard at feature level 0. */
   private boolean canFound(List<Long> hosts) {
     return cluster.hasQuorum(hosts)
-        && (cluster.members().featureLevel() == 0
-            || cluster.unreachable(hosts).stream()
-                .allMatch(id -> cluster.requireHost(id).memberId().incarnation() != 0));
+        && cluster.unreachable(hosts).stream()
+            .allMatch(
+                id ->
+                    cluster.members().isVoter(id)
+                        || cluster.requireHost(id).memberId().incarnation() != 0);
   }
 
   CompletableFuture<ShardInfo> move(Change.Move move) {

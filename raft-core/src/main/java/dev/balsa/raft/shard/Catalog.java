@@ -87,7 +87,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
 
   private long execute(Change change, long index) {
     if (change instanceof Change.Create create) {
-      create(create.shard(), create.hosts(), index);
+      create(create.shard(), create.hosts(), create.adopts(), index);
     } else if (change instanceof Change.Move move) {
       return move(move, index);
     } else if (change instanceof Change.DrainMove drain && draining.contains(drain.move().from())) {
@@ -123,18 +123,28 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
     return 0;
   }
 
-  private void create(long id, List<Long> hosts, long index) {
+  private void create(long id, List<Long> hosts, boolean adopts, long index) {
     Placement old = shards.get(id);
     // An adoption that named too few hosts is blocked, and can be corrected.
     if (old == null
         || (old.phase() == Phase.CREATING
-            && !old.problem().isEmpty()
+            && old.isAdopted()
+            && adopts
             && hosts.size() > old.replicas().size()
             && hosts.containsAll(old.replicas()))) {
       hosts.forEach(this::requireTakesReplicas);
       put(
           id,
-          new Placement(index, Phase.CREATING, hosts, Placement.Move.NONE, Map.of(), false, 1, ""));
+          new Placement(
+              index,
+              Phase.CREATING,
+              hosts,
+              Placement.Move.NONE,
+              Map.of(),
+              adopts,
+              Set.of(),
+              1,
+              ""));
     } else if (!live(id).replicas().equals(hosts)) {
       throw invalid(
           "shard "
@@ -204,12 +214,14 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   private static Placement advanced(Placement shard, Change.Report report) {
     Phase phase = shard.phase();
     if (report instanceof Change.Serving serving) {
-      return (phase == Phase.CREATING ? shard.created(serving.isAdopted()) : shard)
+      return (phase == Phase.CREATING
+              ? shard.confirmedOn(serving.confirmed()).in(Phase.READY)
+              : shard)
           .withStatus(Math.max(shard.version(), serving.version()), "");
     } else if (report instanceof Change.Joined joined && phase == Phase.JOINING) {
       Placement.Move move =
           new Placement.Move(shard.move().from(), shard.move().to(), joined.incarnation());
-      return shard.with(shard.operation(), Phase.CATCHING_UP, move);
+      return shard.with(shard.operation(), Phase.CATCHING_UP, move).confirmedOn(List.of(move.to()));
     } else if (report instanceof Change.Promoted && phase == Phase.CATCHING_UP) {
       return shard.in(Phase.REMOVING);
     } else if (report instanceof Change.MoveEnded end && shard.isMoving()) {

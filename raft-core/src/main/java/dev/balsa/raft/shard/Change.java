@@ -17,7 +17,7 @@ sealed interface Change {
   /** The result: a refusal with its message, or the {@link Placement#operation} to wait for. */
   record Outcome(Optional<ShardException.Reason> refusal, String message, long operation) {}
 
-  record Create(long shard, List<Long> hosts) implements Change {}
+  record Create(long shard, List<Long> hosts, boolean adopts) implements Change {}
 
   record Move(long shard, long from, long to) implements Change {}
 
@@ -43,7 +43,7 @@ sealed interface Change {
   }
 
   /** The shard has a leader, and uses this application version. */
-  record Serving(long shard, long operation, int version, boolean isAdopted) implements Report {}
+  record Serving(long shard, long operation, int version, List<Long> confirmed) implements Report {}
 
   record Joined(long shard, long operation, long incarnation) implements Report {}
 

@@ -114,10 +114,13 @@ record Cluster(
 
   private String problemOf(Placement shard) {
     List<Long> down = unreachable(shard.hosts());
-    if (!shard.problem().isEmpty()) {
+    if (!down.isEmpty()) {
+      return "hosts "
+          + down
+          + " are unreachable"
+          + (shard.problem().isEmpty() ? "" : "; " + shard.problem());
+    } else if (!shard.problem().isEmpty()) {
       return shard.problem();
-    } else if (!down.isEmpty()) {
-      return "hosts " + down + " are unreachable";
     } else if (shard.phase() == Phase.JOINING) {
       return "host "
           + shard.move().to()

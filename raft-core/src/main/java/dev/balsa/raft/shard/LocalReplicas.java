@@ -116,7 +116,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     Placement shard = cluster.catalog().known(id);
     Replica<R, M> replica = running.get(id);
     if (replica != null
-        && shard.owns(replica.node().status().membership())
+        && shard.owns(cluster.self(), replica.node().status().membership())
         && shard.phase() != Phase.CREATING
         && shard.servers().contains(cluster.self())) {
       serving.put(id, replica);
@@ -133,7 +133,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       return failure == null ? "" : failure.problem();
     }
     Placement shard = cluster.catalog().known(id);
-    if (shard.phase() != Phase.CREATING && !shard.owns(replica.node().status().membership())) {
+    if (!(shard.phase() == Phase.CREATING && shard.isAdopted())
+        && !shard.owns(cluster.self(), replica.node().status().membership())) {
       return "it stores another group with id " + id + "; place the shard on another host";
     }
     NodeState state = replica.node().state();
@@ -166,6 +167,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   }
 
   private void advance(long id, Placement shard) {
+    updateServing(id);
     if (isSettled(id, shard) && !shard.problem().startsWith(problemPrefix())) {
       unfinished.remove(id);
       failures.remove(id);
@@ -211,7 +213,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     // A stored group is started first, to see whether it is this shard.
     if (obsoleteBy != null
         && (replica != null
-            || shard.isAdopted()
+            || shard.confirmed().contains(cluster.self())
             || host.find(id).isPresent()
             || !host.storedGroups().contains(id))) {
       return delete(id, shard, obsoleteBy);
@@ -239,7 +241,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     // The catalog proves only that the shard's own replica is obsolete.
     if (replica == null
         ? host.find(id).isEmpty()
-        : shard.owns(replica.node().status().membership())) {
+        : shard.owns(cluster.self(), replica.node().status().membership())) {
       gone = host.forceDeleteGroup(id); // a replica that was down has not seen its removal
     } else {
       LOG.warn(
@@ -265,7 +267,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       members = members.and(each, Members.sharedAddress(each), "");
     }
     CompletableFuture<RaftNode<Applied<R>>> started;
-    if (shard.phase() == Phase.CREATING && !stored.contains(id)) {
+    if (shard.phase() == Phase.CREATING && !shard.isAdopted() && !stored.contains(id)) {
       started = host.groupAsync(id, machine, members);
     } else if (shard.phase() == Phase.JOINING && shard.move().to() == cluster.self()) {
       started = host.rejoinAsync(id, machine, members);
@@ -280,7 +282,9 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
           cluster.dispatcher().then(node.terminated(), (none, cause) -> due.add(id));
           updateServing(id);
           try {
-            onStart.accept(replica);
+            if (shard.hosts().contains(cluster.self())) {
+              onStart.accept(replica);
+            }
           } catch (RuntimeException e) {
             LOG.error("shard {}: the onStart callback threw", id, e);
           }
@@ -289,14 +293,22 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   }
 
   private void onFailure(long id, Placement shard, Throwable cause) {
+    String remedy =
+        shard.obsolete().containsKey(cluster.self())
+            ? "the obsolete replica is kept; if it is this shard's, call forceDeleteGroup there: "
+            : "";
     String text =
-        (problemPrefix() + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+        (problemPrefix()
+                + remedy
+                + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
             .replaceAll("\\p{Cc}", " ");
     String problem =
         text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH)).replaceAll("\\p{Cs}", "?");
     long now = cluster.dispatcher().millis();
     Failure last = failures.get(id);
-    long reportAt = last == null ? now + PATIENCE_MILLIS : last.reportAt();
+    // Elections are paced, so many new shards take longer than one.
+    long reportAt =
+        last == null ? now + 2 * PATIENCE_MILLIS + 20L * unfinished.size() : last.reportAt();
     String reported = last == null || shard.problem().isEmpty() ? "" : last.reported();
     if (now >= reportAt && !problem.equals(reported)) {
       reported = problem;

@@ -6,7 +6,9 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -18,6 +20,7 @@ import org.jspecify.annotations.NullMarked;
  *     a late one is ignored
  * @param move the latest move, also after it has ended
  * @param isAdopted whether the group existed before the shard
+ * @param confirmed the hosts whose stored group with this id is known to be this shard
  * @param obsolete the hosts that must delete their replica, each with the operation that decided it
  */
 @NullMarked
@@ -28,6 +31,7 @@ record Placement(
     Move move,
     Map<Long, Long> obsolete,
     boolean isAdopted,
+    Set<Long> confirmed,
     int version,
     String problem) {
   /** {@code incarnation} is the target's, and 0 until it has started its replica. */
@@ -62,23 +66,27 @@ record Placement(
   }
 
   Placement with(long nextOperation, Phase next, Move nextMove) {
-    return new Placement(nextOperation, next, replicas, nextMove, obsolete, isAdopted, version, "");
+    return new Placement(
+        nextOperation, next, replicas, nextMove, obsolete, isAdopted, confirmed, version, "");
   }
 
   Placement withStatus(int nextVersion, String nextProblem) {
     return new Placement(
-        operation, phase, replicas, move, obsolete, isAdopted, nextVersion, nextProblem);
+        operation, phase, replicas, move, obsolete, isAdopted, confirmed, nextVersion, nextProblem);
   }
 
-  Placement created(boolean adopted) {
-    return new Placement(operation, Phase.READY, replicas, move, obsolete, adopted, version, "");
+  Placement confirmedOn(List<Long> hosts) {
+    Set<Long> more = new TreeSet<>(confirmed);
+    more.addAll(hosts);
+    return new Placement(
+        operation, phase, replicas, move, obsolete, isAdopted, more, version, problem);
   }
 
   /**
    * Whether a group with this configuration can be the shard, and not another group with its id.
    */
-  boolean owns(Membership members) {
-    return isAdopted
+  boolean owns(long host, Membership members) {
+    return confirmed.contains(host)
         || members.members().isEmpty()
         || members.members().stream()
             .anyMatch(each -> Members.addressOf(each).equals(Members.sharedAddress(each.id())));
@@ -90,12 +98,14 @@ record Placement(
     hosts().stream()
         .filter(host -> !kept.contains(host))
         .forEach(host -> more.put(host, operation));
-    return new Placement(operation, next, kept, move, more, isAdopted, version, "");
+    return new Placement(operation, next, kept, move, more, isAdopted, confirmed, version, "");
   }
 
   Placement withoutObsolete(long host) {
     Map<Long, Long> rest = new TreeMap<>(obsolete);
     rest.remove(host);
-    return new Placement(operation, phase, replicas, move, rest, isAdopted, version, "");
+    Set<Long> others = new TreeSet<>(confirmed);
+    others.remove(host);
+    return new Placement(operation, phase, replicas, move, rest, isAdopted, others, version, "");
   }
 }

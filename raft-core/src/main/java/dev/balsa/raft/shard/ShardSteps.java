@@ -84,14 +84,20 @@ final class ShardSteps {
       throw new IllegalStateException(
           "the stored group has members "
               + members
-              + "; call create again, and add them to "
+              + "; call adopt again, and add them to "
               + shard.replicas());
     }
+    // A member is bound once it has answered as part of this group.
+    List<Long> confirmed =
+        shard.isAdopted()
+            ? members
+            : members.stream()
+                .filter(each -> status.membership().member(each).memberId().incarnation() != 0)
+                .toList();
     int version = cluster.node().applicationVersion();
     if (node.applicationVersion() >= version) {
       return cluster.report(
-          new Change.Serving(
-              id, shard.operation(), node.applicationVersion(), !shard.owns(status.membership())));
+          new Change.Serving(id, shard.operation(), node.applicationVersion(), confirmed));
     }
     if (!Cluster.isCommitted(status)) {
       return null;

@@ -189,11 +189,19 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Creates a shard with a voting replica on each of these hosts, of which a majority must be
-   * reachable. Completes when it serves. A group with this id that these hosts have stored, and do
-   * not run, becomes the shard, with its data.
+   * reachable. Completes when it serves.
    */
   public CompletableFuture<ShardInfo> create(long shard, Set<Long> hosts) {
-    return administration.create(shard, List.copyOf(new TreeSet<>(hosts)));
+    return administration.create(shard, List.copyOf(new TreeSet<>(hosts)), false);
+  }
+
+  /**
+   * Makes a shard of an existing group, with its data. Stop the group on all its members, name them
+   * in {@code hosts}, and call this on one of them. Further hosts get a new replica. Completes when
+   * it serves.
+   */
+  public CompletableFuture<ShardInfo> adopt(long group, Set<Long> hosts) {
+    return administration.create(group, List.copyOf(new TreeSet<>(hosts)), true);
   }
 
   /**

@@ -230,8 +230,8 @@ class ShardsTest {
   @Test
   void reportsOfAnEarlierMoveAreIgnored() {
     Catalog catalog = new Catalog(1);
-    catalog.apply(new Change.Create(SHARD, UNMOVED), 1);
-    catalog.apply(new Change.Serving(SHARD, 1, 1, false), 2);
+    catalog.apply(new Change.Create(SHARD, UNMOVED, false), 1);
+    catalog.apply(new Change.Serving(SHARD, 1, 1, UNMOVED), 2);
     catalog.apply(new Change.Move(SHARD, 1, 4), 3);
     catalog.apply(new Change.MoveEnded(SHARD, 3, true), 4);
     catalog.apply(new Change.Move(SHARD, 4, 1), 5);
@@ -286,11 +286,11 @@ class ShardsTest {
     hosts.await(
         TypedClient.of(Leases.COMMANDS, nodes.get(0)).proposeOnce("key", new Leases.Add(8)));
     UNMOVED.forEach(hosts::restart);
-    assertFails(hosts.on(1).create(99, Set.of(4L)), Reason.INVALID, "name its members");
-    var unused = hosts.on(1).create(99, Set.of(1L, 2L));
+    assertFails(hosts.on(1).adopt(99, Set.of(4L)), Reason.INVALID, "name its members");
+    var unused = hosts.on(1).adopt(99, Set.of(1L, 2L));
     hosts.run(20_000);
     assertThat(hosts.await(hosts.on(1).info(99)).problem()).contains("has members [1, 2, 3]");
-    hosts.await(hosts.on(1).create(99, FIRST));
+    hosts.await(hosts.on(1).adopt(99, FIRST));
     hosts.await(hosts.on(1).move(99, 1, 4));
     assertThat(hosts.await(hosts.on(4).<Long>read(99, leases -> leases.total))).isEqualTo(8);
     assertThat(hosts.running.get(1L).isDeleted(99)).isTrue();
@@ -314,5 +314,16 @@ class ShardsTest {
         hosts.on(hosts.on(1).catalog().status().leader()).create(8, Set.of(1L, 2L, 5L)),
         Reason.NO_QUORUM,
         "hosts [5]");
+  }
+
+  @Test
+  void furtherHostsOfAnAdoptionJoinAndDoNotFoundTheGroupAgain() {
+    var alone =
+        hosts.await(hosts.running.get(1L).groupAsync(99, new Leases(1), Members.of("1=m1")));
+    hosts.await(TypedClient.of(Leases.COMMANDS, alone).propose(new Leases.Add(8)));
+    hosts.await(alone.stopGroup());
+    hosts.await(hosts.on(1).adopt(99, FIRST));
+    hosts.run(5_000);
+    assertThat(hosts.await(hosts.on(3).<Long>read(99, leases -> leases.total))).isEqualTo(8);
   }
 }

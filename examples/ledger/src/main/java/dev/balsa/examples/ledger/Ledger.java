@@ -120,10 +120,17 @@ final class Ledger implements AutoCloseable {
 
   void delete(long id) {
     boolean isOld = migration.delete(id);
-    if (Calls.find(shards, id).isPresent()) {
-      Calls.await(shards.delete(id));
-    } else if (!isOld && !migration.hasTombstone(id)) {
-      throw HttpError.unknownShard(id);
+    try {
+      if (Calls.find(shards, id).isPresent()) {
+        Calls.await(shards.delete(id));
+      } else if (!isOld && !migration.hasTombstone(id)) {
+        throw HttpError.unknownShard(id);
+      }
+    } catch (CompletionException e) {
+      // Once the old catalog has deleted the shard, the import finishes the work.
+      if (!isOld) {
+        throw e;
+      }
     }
   }
 

@@ -88,13 +88,24 @@ final class Migration implements AutoCloseable {
     pending.put(id, status);
     if (status == Status.DELETED) {
       logFailure(id, host.forceDeleteGroup(id));
-    } else if (startsGroups && !released.contains(id) && !host.isDeleted(id) && started.add(id)) {
+    } else if ((startsGroups || isUnfounded(id))
+        && !released.contains(id)
+        && !host.isDeleted(id)
+        && started.add(id)) {
       Accounts accounts = new Accounts();
       logFailure(
           id,
           host.groupAsync(id, accounts)
               .thenAccept(group -> onStart.accept(new Replica<>(group, accounts))));
     }
+  }
+
+  /**
+   * The release may have stopped between a creation and its start. Only a stored group can be
+   * adopted.
+   */
+  private boolean isUnfounded(long id) {
+    return !host.storedGroups().contains(id);
   }
 
   private static void logFailure(long id, CompletableFuture<?> step) {
@@ -121,12 +132,9 @@ final class Migration implements AutoCloseable {
         // With a member missing, an adoption can be refused after its group was stopped.
         if (!pending.isEmpty() && founders.stream().allMatch(this::isUpgraded)) {
           catchUp(); // a replay shows deleted shards as live
-          pending.forEach(
-              (id, status) -> {
-                if (status == Status.LIVE ? importLive(id) : importDeleted(id)) {
-                  pending.remove(id, status);
-                }
-              });
+          // Live shards first, because they may be down until they are imported.
+          importAll(Status.LIVE);
+          importAll(Status.DELETED);
         }
       } catch (RuntimeException e) {
         if (!thread.isInterrupted() && !lastProblem.equals(e.toString())) {
@@ -139,12 +147,23 @@ final class Migration implements AutoCloseable {
     } while (pause());
   }
 
+  private void importAll(Status wanted) {
+    pending.forEach(
+        (id, status) -> {
+          if (status == wanted && (status == Status.LIVE ? importLive(id) : importDeleted(id))) {
+            pending.remove(id, status);
+          }
+        });
+  }
+
   private boolean importLive(long id) {
     Optional<ShardInfo> known = Calls.find(shards, id);
     if (known.isEmpty() && !isAdopting(id)) {
       release(id).join();
       // Not awaited: the shards elect their leaders at the same time.
-      adoptions.put(id, shards.create(id, founders));
+      CompletableFuture<ShardInfo> adoption = shards.adopt(id, founders);
+      adoptions.put(id, adoption);
+      logFailure(id, adoption);
     }
     return known.isPresent() && known.get().phase() != Phase.CREATING;
   }

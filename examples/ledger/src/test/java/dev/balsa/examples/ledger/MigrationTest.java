@@ -76,7 +76,7 @@ class MigrationTest {
     if (wasInterrupted) {
       try (RaftHost host = host(1)) {
         var shards = Shards.on(host, Command.CODEC, id -> new Accounts()).start();
-        shards.create(1, Set.of(1L)).join();
+        shards.adopt(1, Set.of(1L)).join();
         shards.create(20_003, Set.of(1L)).join(); // half of a tombstone
       }
     }
