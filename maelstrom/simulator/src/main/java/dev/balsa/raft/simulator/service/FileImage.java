@@ -128,12 +128,11 @@ public final class FileImage {
   FileImage towards(FileImage later, List<FileImage> between, SeededRandom chance) {
     long draw = chance.nextLong() >>> 1;
     List<Path> changed = changedIn(later);
-    // Without a log, a new file may have been renamed into place, or written under a rollback
+    // Any other new file than a log may have been renamed into place, or be under a rollback
     // journal.
     if (changed.size() == 1
         && later.files.keySet().containsAll(files.keySet())
-        && (files.containsKey(changed.get(0))
-            || later.files.keySet().stream().anyMatch(name -> isNamed(name, WRITE_AHEAD_LOG)))) {
+        && (files.containsKey(changed.get(0)) || isNamed(changed.get(0), WRITE_AHEAD_LOG))) {
       byte[] before = Objects.requireNonNullElse(files.get(changed.get(0)), NO_BYTES);
       byte[] after = Objects.requireNonNullElse(later.files.get(changed.get(0)), NO_BYTES);
       if (Arrays.mismatch(before, after) == before.length && !isSqlitePages(after)) {
