@@ -56,7 +56,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public static final long CATALOG_GROUP = 1_000_000_000_000_000_000L;
 
   private final Codec<C> commands;
-  private final Cluster cluster;
+  final Cluster cluster;
   private final LocalReplicas<R, M> replicas;
   private final Administration administration;
 

@@ -326,4 +326,17 @@ class ShardsTest {
     hosts.run(5_000);
     assertThat(hosts.await(hosts.on(3).<Long>read(99, leases -> leases.total))).isEqualTo(8);
   }
+
+  @Test
+  void aLeaderWithAnOldViewOfTheCatalogDoesNotRedoAMove() {
+    CompletableFuture<ShardInfo> move = hosts.on(2).move(SHARD, 1, 4);
+    Catalog catalog = hosts.on(2).cluster.catalog();
+    hosts.runUntil(() -> catalog.known(SHARD).phase() == Phase.CATCHING_UP);
+    Placement old = catalog.known(SHARD);
+    hosts.await(move);
+    hosts.await(hosts.on(2).move(SHARD, 4, 1));
+    var leader = hosts.on(hosts.leader());
+    hosts.await(new ShardSteps(leader.cluster, old, hosts.await(leader.replica(SHARD))).next());
+    hosts.assertPlaced(5, UNMOVED);
+  }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A directory for databases, in RAM if possible. Created on demand, deleted also on Ctrl-C. */
 @NullMarked
-final class TemporaryDirectory implements AutoCloseable {
+public final class TemporaryDirectory implements AutoCloseable {
   private static final Path RAM = Path.of("/dev/shm");
 
   /** Containers often have only 64 MiB there, and RocksDB preallocates about 75 MiB per member. */
@@ -19,7 +19,7 @@ final class TemporaryDirectory implements AutoCloseable {
   private @Nullable Path path;
   private @Nullable Thread hook;
 
-  Path path() {
+  public Path path() {
     if (path == null) {
       boolean isInRam = Files.isWritable(RAM) && RAM.toFile().getUsableSpace() >= MIN_FREE_BYTES;
       Path parent = isInRam ? RAM : Path.of(System.getProperty("java.io.tmpdir"));

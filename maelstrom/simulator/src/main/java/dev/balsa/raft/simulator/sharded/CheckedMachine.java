@@ -14,6 +14,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -69,9 +70,17 @@ class CheckedMachine<R, M extends TypedMachine<?, R>> implements StateMachine<Ap
   public Snapshot snapshot() {
     long index = applied;
     Snapshot snapshot = machine.snapshot();
-    return out -> {
-      new DataOutputStream(out).writeLong(index);
-      snapshot.writeTo(out);
+    return new Snapshot() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        new DataOutputStream(out).writeLong(index);
+        snapshot.writeTo(out);
+      }
+
+      @Override
+      public void release() {
+        snapshot.release();
+      }
     };
   }
 

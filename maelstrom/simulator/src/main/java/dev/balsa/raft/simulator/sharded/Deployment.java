@@ -4,12 +4,13 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
 import dev.balsa.raft.simulator.network.Surroundings;
-import dev.balsa.raft.simulator.service.DatabaseRoot;
+import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
@@ -41,7 +42,7 @@ final class Deployment<R> {
   final NodeOptions options;
   final Members founders =
       Members.of(Map.of(1L, World.addressOf(1), 2L, World.addressOf(2), 3L, World.addressOf(3)));
-  final DatabaseRoot directory = new DatabaseRoot();
+  final TemporaryDirectory directory = new TemporaryDirectory();
   final List<Server<R>> servers = new ArrayList<>();
   final List<ClientCall> calls = new ArrayList<>();
   final PlacementChecker placements = new PlacementChecker(verdict);
@@ -51,6 +52,12 @@ final class Deployment<R> {
   /** A slow clock and an unreachable voter together leave no quorum that knows the time. */
   boolean mayTimeLag;
 
+  /**
+   * The first release's version if it has no replicated time, which its leaders then do not
+   * advance; else 0.
+   */
+  final int untimedVersion;
+
   long leaders;
   long crashes;
 
@@ -59,6 +66,9 @@ final class Deployment<R> {
 
   Deployment(SeededRandom random, Release<?, R, ?> release, Specification<?, ?, R> specification) {
     this.random = random;
+    var probe = release.machines().apply(1);
+    this.untimedVersion = probe instanceof Timed ? 0 : release.version();
+    Release.close(probe);
     this.specification = specification;
     this.scheduler = new Scheduler(random);
     this.trace = new Trace(scheduler);

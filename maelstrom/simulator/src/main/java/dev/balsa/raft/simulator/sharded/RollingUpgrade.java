@@ -80,8 +80,9 @@ final class RollingUpgrade<R> {
           if (failure.isEmpty()) {
             world.verdict.violated(
                 Property.OUTCOMES, "the version was raised while a host runs the older one");
+          } else if (String.valueOf(failure.get().getMessage()).contains("supports only version")) {
+            world.count(Event.EARLY_RAISE, 0);
           }
-          world.count(Event.EARLY_RAISE, 0);
           next.run();
         });
   }

@@ -5,6 +5,7 @@ import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -108,11 +109,17 @@ final class ShardChecker<S, I, R> {
     call.index = at.index();
     checkNotRefused(call);
     if (at.isTimed()
-        && !call.mayTimeLag
-        && !world.mayTimeLag
+        && at.version() > world.untimedVersion
         && at.millis() < call.startMillis - TOLERANCE_MILLIS) {
-      violated(
-          Property.INVARIANT, at, "the time is " + (call.startMillis - at.millis()) + " ms behind");
+      if (call.mayTimeLag || world.mayTimeLag) {
+        world.events.merge(
+            Excuse.PREFIX + "the time lagged with a slow clock and other faults", 1L, Long::sum);
+      } else {
+        violated(
+            Property.INVARIANT,
+            at,
+            "the time is " + (call.startMillis - at.millis()) + " ms behind");
+      }
     }
     step(call, at, result, true);
   }
