@@ -246,13 +246,14 @@ final class Administration {
                       () -> isDrained(host),
                       () -> {
                         BooleanSupplier timeout = cluster.timeout();
-                        completeWhen(
-                            task,
+                        task.await(
+                            Dispatcher.NO_SHARD,
                             () ->
                                 !cluster.host().isReachable(host)
                                     || timeout.getAsBoolean()
                                     || catalog.shards.values().stream()
-                                        .noneMatch(shard -> shard.obsolete().containsKey(host)));
+                                        .noneMatch(shard -> shard.obsolete().containsKey(host)),
+                            () -> task.result.complete(null));
                       }));
         });
   }
@@ -300,14 +301,15 @@ final class Administration {
               task,
               new Change.RemoveHost(host),
               operation ->
-                  completeWhen(
-                      task,
+                  task.await(
+                      Dispatcher.NO_SHARD,
                       () -> {
                         Status status = cluster.node().status();
                         // A host may never see its own removal commit.
                         return !status.membership().contains(host)
                             && (host == cluster.self() || Cluster.isCommitted(status));
-                      }));
+                      },
+                      () -> task.result.complete(null)));
         });
   }
 
@@ -416,19 +418,14 @@ final class Administration {
           task.then(
               cluster.node().raiseApplicationVersion(version),
               raised ->
-                  completeWhen(
-                      task,
+                  task.await(
+                      Dispatcher.NO_SHARD,
                       () ->
                           catalog.shards.values().stream()
                               .allMatch(
                                   shard ->
-                                      shard.phase() == Phase.DELETED
-                                          || shard.version() >= version)));
+                                      shard.phase() == Phase.DELETED || shard.version() >= version),
+                      () -> task.result.complete(null)));
         });
-  }
-
-  private static void completeWhen(
-      Dispatcher.Task<@Nullable Void> task, BooleanSupplier condition) {
-    task.await(Dispatcher.NO_SHARD, condition, () -> task.result.complete(null));
   }
 }
