@@ -216,4 +216,15 @@ class ShardedSimulationTest {
             SimulationFailure.class,
             failure -> assertThat(failure.result().violation()).contains(symptom));
   }
+
+  @Test
+  void aLogThatRepairReplacesIsNotBlamedOnTheDatabase() {
+    SimulationReport report =
+        ShardedSimulation.of(new DurableLeases.Service(2, false))
+            .upgradeFrom(new DurableLeases.Service(1, false))
+            .firstSeed(163)
+            .seeds(1)
+            .check();
+    assertThat(report.excused().toString()).contains("repair replaced a log");
+  }
 }

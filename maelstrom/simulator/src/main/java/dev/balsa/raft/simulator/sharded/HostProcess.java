@@ -113,6 +113,7 @@ final class HostProcess<C, R, M extends TypedMachine<C, R>>
             .options(world.options)
             .listener(this)
             .build();
+    server.onLogOpened(host().self().incarnation());
     shards =
         Shards.<C, R, CheckedMachine<R, M>>on(host(), release.codec(), this::newMachine)
             .founders(world.founders)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.network.Frame;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -38,6 +39,8 @@ final class Server<R> implements SimulatedNetwork.Endpoint {
   private final Deployment<R> world;
   private int boots;
   private int disks;
+  private long incarnation;
+  private boolean wasReordered;
 
   Server(Deployment<R> world, long id, Release<?, R, ?> release) {
     this.world = world;
@@ -58,6 +61,21 @@ final class Server<R> implements SimulatedNetwork.Endpoint {
     }
   }
 
+  /**
+   * A power cut that keeps a batch's trailer and not its data looks like corruption. Repair may
+   * then replace the log and set the databases aside, which is no fault of the user's database.
+   */
+  void onLogOpened(long opened) {
+    if (wasReordered && opened != incarnation) {
+      flushed.clear();
+      world.events.merge(
+          Excuse.PREFIX + "repair replaced a log after a power cut reordered its last write",
+          1L,
+          Long::sum);
+    }
+    incarnation = opened;
+  }
+
   /** Returns false if it was down already. */
   boolean crash(CrashMode mode, long downMillis) {
     HostProcess<?, R, ?> ended = process;
@@ -69,6 +87,7 @@ final class Server<R> implements SimulatedNetwork.Endpoint {
     world.note("crash", id, mode + " for " + downMillis + " ms");
     ended.end(mode);
     files.crash(mode, random);
+    wasReordered = mode == CrashMode.KEEP_SUBSET || mode == CrashMode.TEAR_SECTORS;
     world.after(downMillis, this::start);
     return true;
   }
@@ -78,6 +97,7 @@ final class Server<R> implements SimulatedNetwork.Endpoint {
     files = new SimulatedFileSystem();
     flushed.clear();
     disks++;
+    wasReordered = false;
   }
 
   void retire() {
