@@ -339,4 +339,21 @@ class ShardsTest {
     hosts.await(new ShardSteps(leader.cluster, old, hosts.await(leader.replica(SHARD))).next());
     hosts.assertPlaced(5, UNMOVED);
   }
+
+  @Test
+  void aReplayedPlacementDeletesNothing() {
+    Catalog replayed = new Catalog(1);
+    replayed.apply(new Change.Create(SHARD, UNMOVED, false), 1);
+    replayed.apply(new Change.Serving(SHARD, 1, 1, UNMOVED), 2);
+    replayed.apply(new Change.Move(SHARD, 1, 4), 3);
+    replayed.apply(new Change.MoveEnded(SHARD, 3, true), 4);
+    hosts.await(hosts.node(1).stopGroup());
+    Cluster live = hosts.on(1).cluster;
+    Cluster restarted = new Cluster(live.host(), replayed, live.node(), live.dispatcher());
+    var replicas = new LocalReplicas<Long, Leases>(restarted, id -> new Leases(1), replica -> {});
+
+    assertThat(replicas.run(Set.of(SHARD), false)).as("unfinished shards").isEqualTo(1);
+    hosts.run(2_000);
+    assertThat(live.host().storedGroups()).contains(SHARD);
+  }
 }
