@@ -26,8 +26,15 @@
     <module>maelstrom/simulator</module>
     <module>maelstrom/node</module>
     <module>maelstrom/harness</module>
+    <module>examples/integrations/remote</module>
+    <module>examples/integrations/admin</module>
+    <module>examples/integrations/jdbc</module>
+    <module>examples/integrations/rocksdb</module>
+    <module>examples/integrations/micrometer</module>
+    <module>examples/integrations/spring-boot-starter</module>
     <module>examples/counter</module>
     <module>examples/ledger</module>
+    <module>examples/jobs</module>
     <module>examples/kv-client</module>
     <module>examples/kv</module>
     <module>examples/bench</module>

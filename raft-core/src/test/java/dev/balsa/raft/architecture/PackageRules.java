@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.balsa.raft.planted.ScenarioTags;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,7 +67,7 @@ public abstract class PackageRules {
   protected void usesOnlyExportedPackagesOfTheLibrary() throws IOException {
     Set<String> exported = new HashSet<>();
     for (String library : LIBRARIES) {
-      Path descriptor = Path.of("../..", library, "src/main/java/module-info.java");
+      Path descriptor = ScenarioTags.root().resolve(library + "/src/main/java/module-info.java");
       UNQUALIFIED_EXPORT
           .matcher(Files.readString(descriptor))
           .results()
