@@ -8,11 +8,13 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -34,11 +36,16 @@ final class Administration {
 
   private final Cluster cluster;
   private final Catalog catalog;
+
+  /** Listing the stored groups for each creation would be slow on a large host. */
+  private final Set<Long> storedAtStart;
+
   private long calls;
 
   Administration(Cluster cluster) {
     this.cluster = cluster;
     this.catalog = cluster.catalog();
+    this.storedAtStart = cluster.host().storedGroups();
   }
 
   <T extends @Nullable Object> CompletableFuture<T> whenCurrent(Consumer<Dispatcher.Task<T>> step) {
@@ -73,7 +80,7 @@ final class Administration {
         });
   }
 
-  CompletableFuture<ShardInfo> create(long id, List<Long> hosts) {
+  CompletableFuture<ShardInfo> create(long id, List<Long> hosts, boolean adopts) {
     return whenCurrent(
         task -> {
           if (id < 1 || id >= Shards.CATALOG_GROUP) {
@@ -86,28 +93,49 @@ final class Administration {
           }
           hosts.forEach(cluster::requireHost);
           boolean isNew = !catalog.shards.containsKey(id);
-          // Deleting the shard would delete that group's data.
-          if (isNew && (cluster.host().find(id).isPresent() || cluster.host().isDeleted(id))) {
-            throw Catalog.invalid(
-                "this host runs, or has deleted, a group "
-                    + id
-                    + " that is no shard; choose another id");
+          if (isNew) {
+            requireUsableId(id, hosts, adopts);
           }
           whenReachable(
               task,
               id,
               hosts,
-              () -> !isNew || cluster.hasQuorum(hosts),
+              () -> !isNew || canFound(hosts),
               () ->
                   propose(
                       task,
-                      new Change.Create(id, hosts),
+                      new Change.Create(id, hosts, adopts),
                       operation ->
                           task.await(
                               id,
                               () -> catalog.live(id).phase() != Phase.CREATING,
                               () -> task.result.complete(cluster.describe(id)))));
         });
+  }
+
+  private void requireUsableId(long id, List<Long> hosts, boolean adopts) {
+    RaftHost own = cluster.host();
+    boolean isStored =
+        (adopts ? own.storedGroups() : storedAtStart).contains(id) || own.find(id).isPresent();
+    if (adopts && (!isStored || own.find(id).isPresent() || !hosts.contains(cluster.self()))) {
+      throw Catalog.invalid(
+          "to adopt group " + id + ", stop it, name its members, and call this on one of them");
+    } else if (!adopts && (isStored || own.isDeleted(id))) {
+      throw Catalog.invalid(
+          "this host has, or has deleted, a group "
+              + id
+              + " that is no shard; choose another id, or adopt it");
+    }
+  }
+
+  /** An added host that has never started would hold the shard at feature level 0. */
+  private boolean canFound(List<Long> hosts) {
+    return cluster.hasQuorum(hosts)
+        && cluster.unreachable(hosts).stream()
+            .allMatch(
+                id ->
+                    cluster.members().isVoter(id)
+                        || cluster.requireHost(id).memberId().incarnation() != 0);
   }
 
   CompletableFuture<ShardInfo> move(Change.Move move) {
@@ -189,7 +217,7 @@ final class Administration {
           if (!isEnough.getAsBoolean() && timeout.getAsBoolean()) {
             throw new ShardException(
                 Reason.NO_QUORUM,
-                "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, and a move also needs its target; start them, or choose others"
+                "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, any that has never started, and a move's target; start them, or choose others"
                     .formatted(cluster.unreachable(hosts), hosts, cluster.self(), id));
           }
           return isEnough.getAsBoolean();
@@ -252,7 +280,15 @@ final class Administration {
         task -> {
           if (!catalog.removed.contains(host)) {
             cluster.requireHost(host);
-            List<Long> others = cluster.hostIds().stream().filter(id -> id != host).toList();
+            // A reachable learner can take the vote; the others do not count.
+            List<Long> others =
+                cluster.hostIds().stream()
+                    .filter(
+                        id ->
+                            id != host
+                                && (cluster.members().isVoter(id)
+                                    || cluster.host().isReachable(id)))
+                    .toList();
             if (!cluster.hasQuorum(others)) {
               throw new ShardException(
                   Reason.NO_QUORUM,
@@ -270,13 +306,9 @@ final class Administration {
                         Status status = cluster.node().status();
                         // A host may never see its own removal commit.
                         return !status.membership().contains(host)
-                            && (host == cluster.self() || isSettled(status));
+                            && (host == cluster.self() || Cluster.isCommitted(status));
                       }));
         });
-  }
-
-  private static boolean isSettled(Status status) {
-    return status.membership().id().index() <= status.hardState().commit();
   }
 
   CompletableFuture<@Nullable Void> addHost(long id, String address) {
@@ -339,7 +371,7 @@ final class Administration {
       Function<Membership, MembershipChange> plan) {
     Status status = cluster.node().status();
     MembershipChange change = plan.apply(status.membership()).expecting(status.membership().id());
-    if (change.steps().isEmpty() && isSettled(status)) {
+    if (change.steps().isEmpty() && Cluster.isCommitted(status)) {
       task.result.complete(null);
       return;
     }
@@ -347,7 +379,7 @@ final class Administration {
         change.steps().isEmpty()
             ? CompletableFuture.failedFuture(
                 new OutcomeUnknownException("the change is not committed yet"))
-            : cluster.node().requestMembershipChange(change);
+            : cluster.changeMembers(change);
     boolean wasUnknown = task.mayHaveEffect;
     task.mayHaveEffect = true;
     cluster

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * The state machine that holds the wanted placement. The hosts and their addresses are its group's
  * members. Its application version is the one that all shards are raised to.
  *
- * <p><b>Threads.</b> Under its own lock, which the {@link Dispatcher} holds for all readers.
+ * <p><b>Threads.</b> The apply worker, which also runs the {@link Dispatcher}.
  */
 @NullMarked
 final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.State>
@@ -75,7 +75,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   @Override
-  protected synchronized Change.Outcome apply(Change change, long index) {
+  protected Change.Outcome apply(Change change, long index) {
     try {
       long operation = execute(change, index);
       onChange.run();
@@ -87,7 +87,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
 
   private long execute(Change change, long index) {
     if (change instanceof Change.Create create) {
-      create(create.shard(), create.hosts(), index);
+      create(create.shard(), create.hosts(), create.adopts(), index);
     } else if (change instanceof Change.Move move) {
       return move(move, index);
     } else if (change instanceof Change.DrainMove drain && draining.contains(drain.move().from())) {
@@ -123,10 +123,28 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
     return 0;
   }
 
-  private void create(long id, List<Long> hosts, long index) {
-    if (!shards.containsKey(id)) {
+  private void create(long id, List<Long> hosts, boolean adopts, long index) {
+    Placement old = shards.get(id);
+    // An adoption that named too few hosts is blocked, and can be corrected.
+    if (old == null
+        || (old.phase() == Phase.CREATING
+            && old.isAdopted()
+            && adopts
+            && hosts.size() > old.replicas().size()
+            && hosts.containsAll(old.replicas()))) {
       hosts.forEach(this::requireTakesReplicas);
-      put(id, new Placement(index, Phase.CREATING, hosts, Placement.Move.NONE, Map.of(), 1, ""));
+      put(
+          id,
+          new Placement(
+              index,
+              Phase.CREATING,
+              hosts,
+              Placement.Move.NONE,
+              Map.of(),
+              adopts,
+              Set.of(),
+              1,
+              ""));
     } else if (!live(id).replicas().equals(hosts)) {
       throw invalid(
           "shard "
@@ -196,13 +214,14 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   private static Placement advanced(Placement shard, Change.Report report) {
     Phase phase = shard.phase();
     if (report instanceof Change.Serving serving) {
-      return shard
-          .in(phase == Phase.CREATING ? Phase.READY : phase)
+      return (phase == Phase.CREATING
+              ? shard.confirmedOn(serving.confirmed()).in(Phase.READY)
+              : shard)
           .withStatus(Math.max(shard.version(), serving.version()), "");
     } else if (report instanceof Change.Joined joined && phase == Phase.JOINING) {
       Placement.Move move =
           new Placement.Move(shard.move().from(), shard.move().to(), joined.incarnation());
-      return shard.with(shard.operation(), Phase.CATCHING_UP, move);
+      return shard.with(shard.operation(), Phase.CATCHING_UP, move).confirmedOn(List.of(move.to()));
     } else if (report instanceof Change.Promoted && phase == Phase.CATCHING_UP) {
       return shard.in(Phase.REMOVING);
     } else if (report instanceof Change.MoveEnded end && shard.isMoving()) {
@@ -263,12 +282,12 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   @Override
-  protected synchronized State state() {
+  protected State state() {
     return new State(new TreeMap<>(shards), new TreeSet<>(draining), new TreeSet<>(removed));
   }
 
   @Override
-  protected synchronized void restoreState(State state) {
+  protected void restoreState(State state) {
     shards.clear();
     byHost.clear();
     moving.clear();

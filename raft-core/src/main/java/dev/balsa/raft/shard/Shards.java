@@ -11,7 +11,6 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.Comparator;
@@ -57,7 +56,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public static final long CATALOG_GROUP = 1_000_000_000_000_000_000L;
 
   private final Codec<C> commands;
-  private final Cluster cluster;
+  final Cluster cluster;
   private final LocalReplicas<R, M> replicas;
   private final Administration administration;
 
@@ -121,7 +120,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                 cluster
                     .dispatcher()
                     .then(
-                        cluster.node().readIndex(),
+                        catchUp(shard),
                         (index, failure) -> {
                           // Without a catalog quorum, the last known placement is better than none.
                           if (failure != null && !cluster.catalog().shards.containsKey(shard)) {
@@ -142,6 +141,18 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                                       || timeout.getAsBoolean(),
                               () -> task.result.complete(servingOrRedirect(shard)));
                         }));
+  }
+
+  /**
+   * Does not wait for a catalog without a leader, if the last known placement can redirect the
+   * caller.
+   */
+  private CompletableFuture<Long> catchUp(long shard) {
+    Placement known = cluster.catalog().shards.get(shard);
+    boolean redirects = known != null && !known.hosts().contains(cluster.self());
+    return redirects && cluster.node().status().leader() == 0
+        ? CompletableFuture.completedFuture(0L)
+        : cluster.node().readIndex();
   }
 
   private @Nullable Replica<R, M> serving(long shard) {
@@ -178,11 +189,19 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Creates a shard with a voting replica on each of these hosts, of which a majority must be
-   * reachable. Completes when it serves. A group with this id that these hosts have stored, and do
-   * not run, becomes the shard, with its data.
+   * reachable. Completes when it serves.
    */
   public CompletableFuture<ShardInfo> create(long shard, Set<Long> hosts) {
-    return administration.create(shard, List.copyOf(new TreeSet<>(hosts)));
+    return administration.create(shard, List.copyOf(new TreeSet<>(hosts)), false);
+  }
+
+  /**
+   * Makes a shard of an existing group, with its data. Stop the group on all its members, name them
+   * in {@code hosts}, and call this on one of them. Further hosts get a new replica. Completes when
+   * it serves.
+   */
+  public CompletableFuture<ShardInfo> adopt(long group, Set<Long> hosts) {
+    return administration.create(group, List.copyOf(new TreeSet<>(hosts)), true);
   }
 
   /**
@@ -376,7 +395,15 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
     /** A raise trusts the host's version, and would stop a machine that runs less. */
     private M checked(M machine, int stated) {
-      int supported = machine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      int supported =
+          machine
+              .machineControl()
+              .orElseThrow(
+                  () ->
+                      new IllegalArgumentException(
+                          machine.getClass().getName()
+                              + " must be a typed state machine, or forward machineControl() to one"))
+              .supportedVersion();
       if (supported < stated) {
         throw new IllegalArgumentException(
             "Shards.Builder.supportedVersion is %s, but %s supports version %s; make them equal"
