@@ -26,6 +26,11 @@
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
+      <artifactId>balsa-admin</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
       <artifactId>maelstrom-harness</artifactId>
       <version>${project.version}</version>
     </dependency>

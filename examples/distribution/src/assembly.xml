@@ -63,9 +63,20 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/../integrations/remote/src/main/protobuf</directory>
+      <outputDirectory>proto</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
   </fileSets>
 
   <files>
+    <file>
+      <source>${project.basedir}/../integrations/admin/bin/balsa-admin</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
     <file>
       <source>${project.basedir}/../../examples/kv/bin/lib.sh</source>
       <outputDirectory>bin</outputDirectory>

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.NullMarked;
+
+/** A command has failed, with a message for the operator. */
+@NullMarked
+final class AdminException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  final boolean isUnknown;
+  final boolean isRetryable;
+
+  AdminException(String message) {
+    this(message, false, false);
+  }
+
+  AdminException(String message, boolean isUnknown, boolean isRetryable) {
+    super(message);
+    this.isUnknown = isUnknown;
+    this.isRetryable = isRetryable;
+  }
+
+  static AdminException of(ExecutionException failure) {
+    Status status = Status.fromThrowable(failure);
+    Metadata trailers =
+        Objects.requireNonNullElse(Status.trailersFromThrowable(failure), new Metadata());
+    String outcome = trailers.get(key("balsa-outcome"));
+    if (outcome == null) {
+      Object why =
+          status.getCause() == null ? status.getDescription() : status.getCause().getMessage();
+      return new AdminException(
+          status.getCode() + ": " + why + "; check the address and the TLS options", true, true);
+    }
+    return new AdminException(
+        String.valueOf(status.getDescription()),
+        !outcome.equals("refused"),
+        "true".equals(trailers.get(key("balsa-retryable"))));
+  }
+
+  private static Metadata.Key<String> key(String name) {
+    return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+  }
+}

@@ -1,0 +1,382 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.AddRequest;
+import dev.balsa.remote.proto.CreateRequest;
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.MoveRequest;
+import dev.balsa.remote.proto.ShardReport;
+import dev.balsa.remote.proto.Target;
+import dev.balsa.remote.proto.VersionRequest;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ScopeType;
+
+/** The commands of {@code balsa-admin}. */
+@NullMarked
+@Command(
+    name = "balsa-admin",
+    description = "Administers a running Balsa service through its remote port.",
+    synopsisSubcommandLabel = "COMMAND",
+    footer = "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown.")
+public final class AdminTool {
+  @Mixin final Endpoints endpoints = new Endpoints();
+  @Mixin final Terminal terminal;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "SECONDS",
+      scope = ScopeType.INHERIT,
+      description =
+          "How long to wait for a call, and to retry it; 30 by default. A running move or drain has no limit.")
+  int timeoutSeconds = 30;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      scope = ScopeType.INHERIT,
+      description = "Show this help.")
+  boolean isHelp;
+
+  /** The option of the commands that can concern one group. */
+  static final class Group {
+    @Option(
+        names = "--group",
+        paramLabel = "ID",
+        description = "A group or shard. Not needed if the service has only one.")
+    long id;
+  }
+
+  private AdminTool(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /** Runs one command and exits. */
+  public static void main(String[] arguments) {
+    System.exit(
+        run(
+            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
+            new PrintWriter(System.out, true, StandardCharsets.UTF_8),
+            new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+            arguments));
+  }
+
+  static int run(BufferedReader in, PrintWriter out, PrintWriter err, String... arguments) {
+    AdminTool tool = new AdminTool(new Terminal(in, out, err));
+    try {
+      return new CommandLine(tool)
+          .setOut(out)
+          .setErr(err)
+          .setExpandAtFiles(false)
+          .setExecutionExceptionHandler((failure, line, parsed) -> tool.report(failure))
+          .execute(arguments);
+    } finally {
+      tool.endpoints.close();
+    }
+  }
+
+  private int report(Exception failure) {
+    terminal.warn(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+    if (failure instanceof IllegalArgumentException) {
+      return 2;
+    }
+    if (failure instanceof AdminException known && !known.isUnknown) {
+      return 1;
+    }
+    terminal.warn(
+        "the outcome is unknown, and the operation may continue; check 'members' or 'shards'");
+    return 3;
+  }
+
+  private Calls connect(long group) throws InterruptedException {
+    if (timeoutSeconds < 1) {
+      throw new IllegalArgumentException(
+          "--timeout must be at least 1 second, but is " + timeoutSeconds);
+    }
+    Calls calls = new Calls(endpoints, group, Duration.ofSeconds(timeoutSeconds));
+    Survey survey = calls.survey();
+    survey
+        .silent()
+        .forEach(
+            host ->
+                terminal.warn(
+                    "host " + host.getId() + " does not answer: " + survey.whySilent(host)));
+    if (group != 0) {
+      survey.replicasOf(group); // refuses a group that runs nowhere
+    }
+    return calls;
+  }
+
+  private static Target target(long group, long member) {
+    return Target.newBuilder().setGroup(group).setMember(member).build();
+  }
+
+  private static boolean meansHosts(Calls calls, Group group) {
+    return group.id == 0 && calls.survey().newest().getSharded();
+  }
+
+  @Command(description = "List the hosts.")
+  void hosts() throws InterruptedException {
+    Calls calls = connect(0);
+    Survey survey = calls.survey();
+    List<Long> draining = null;
+    // Only this column needs a quorum.
+    if (survey.newest().getSharded() && survey.group(0).getLeader() != 0) {
+      try {
+        draining = calls.placement().getDrainingList();
+      } catch (AdminException e) {
+        terminal.warn("cannot read the catalog: " + e.getMessage());
+      }
+    }
+    terminal.print(Listings.hosts(survey, draining));
+  }
+
+  @Command(description = "List the groups with leader, lag, feature level and application version.")
+  void groups(@Mixin Group group) throws InterruptedException {
+    terminal.print(Listings.groups(connect(group.id).survey()));
+  }
+
+  @Command(description = "List each group's members with their lag.")
+  void members(@Mixin Group group) throws InterruptedException {
+    terminal.print(Listings.members(connect(group.id).survey()));
+  }
+
+  @Command(description = "List the shards with their placement and moves.")
+  void shards() throws InterruptedException {
+    terminal.print(Listings.shards(connect(0).placement()));
+  }
+
+  @Command(description = "List the unfinished repairs of corrupt or lost data.")
+  void repairs(@Mixin Group group) throws InterruptedException {
+    terminal.print(
+        Listings.repairs(
+            connect(group.id).survey().answered.values().stream()
+                .map(Survey.Host::report)
+                .toList()));
+  }
+
+  @Command(description = "Transfer a group's leadership.")
+  void transfer(@Parameters(paramLabel = "MEMBER") long member, @Mixin Group group)
+      throws InterruptedException {
+    Calls calls = connect(group.id);
+    if (meansHosts(calls, group)) {
+      throw new IllegalArgumentException("this service has shards; name one with --group");
+    }
+    GroupReport report = calls.survey().group(group.id);
+    if (report.getMembersList().stream()
+        .noneMatch(each -> each.getId() == member && each.getVoter())) {
+      throw new AdminException(
+          "member "
+              + member
+              + " is not a voter of group "
+              + report.getId()
+              + "; 'members' lists them");
+    }
+    calls.transfer(group.id, member);
+    terminal.done("member " + member + " leads group " + report.getId());
+  }
+
+  @Command(
+      description = "Add a learner, or a host for shards. Start it with join and a never-used id.")
+  void add(
+      @Parameters(paramLabel = "ID") long id,
+      @Parameters(paramLabel = "PEER_ADDRESS") String address,
+      @Option(
+              names = "--client-address",
+              paramLabel = "HOST:PORT",
+              defaultValue = "",
+              description = "A learner's remote port.")
+          String clientAddress,
+      @Mixin Group group)
+      throws InterruptedException {
+    AddRequest request =
+        AddRequest.newBuilder()
+            .setGroup(group.id)
+            .setMember(id)
+            .setPeerAddress(address)
+            .setClientAddress(clientAddress)
+            .build();
+    Calls calls = connect(group.id);
+    if (meansHosts(calls, group)) {
+      calls.onAny(id, stub -> stub.add(request));
+      terminal.done("added host " + id);
+    } else {
+      calls.onLeader(group.id, stub -> stub.add(request));
+      terminal.done("added learner " + id);
+    }
+  }
+
+  @Command(description = "Make a learner a voter, once it has caught up.")
+  void promote(@Parameters(paramLabel = "ID") long id, @Mixin Group group)
+      throws InterruptedException {
+    connect(group.id).onLeader(group.id, stub -> stub.promote(target(group.id, id)));
+    terminal.done("promoted member " + id);
+  }
+
+  @Command(description = "Remove a member, or a drained host, for good.")
+  void remove(@Parameters(paramLabel = "ID") long id, @Mixin Group group)
+      throws InterruptedException, IOException {
+    Calls calls = connect(group.id);
+    boolean isHost = meansHosts(calls, group);
+    String what =
+        isHost
+            ? "host " + id
+            : "member " + id + " of group " + calls.survey().group(group.id).getId();
+    terminal.confirm("removes " + what + " for good");
+    if (isHost) {
+      calls.onAny(id, stub -> stub.remove(target(0, id)));
+    } else {
+      calls.onLeader(group.id, stub -> stub.remove(target(group.id, id)));
+    }
+    terminal.done("removed " + what);
+  }
+
+  @Command(description = "Create a shard.")
+  void create(
+      @Parameters(paramLabel = "SHARD") long shard,
+      @Option(
+              names = "--hosts",
+              required = true,
+              split = ",",
+              paramLabel = "HOST",
+              description = "Where its replicas go.")
+          List<Long> hosts)
+      throws InterruptedException {
+    connect(0)
+        .onAny(
+            0,
+            stub ->
+                stub.createShard(
+                    CreateRequest.newBuilder().setShard(shard).addAllHosts(hosts).build()));
+    terminal.done("created shard " + shard);
+  }
+
+  @Command(description = "Delete a shard and its data.")
+  void delete(@Parameters(paramLabel = "SHARD") long shard)
+      throws InterruptedException, IOException {
+    Calls calls = connect(0);
+    terminal.confirm("deletes shard " + shard + " and all its data, on every host");
+    calls.onAny(0, stub -> stub.deleteShard(target(shard, 0)));
+    terminal.done("deleted shard " + shard);
+  }
+
+  @Command(description = "Move one replica of a shard, and show the progress.")
+  void move(
+      @Parameters(paramLabel = "SHARD") long shard,
+      @Option(
+              names = "--from",
+              required = true,
+              paramLabel = "HOST",
+              description = "The source; it may be down.")
+          long from,
+      @Option(names = "--to", required = true, paramLabel = "HOST", description = "The target.")
+          long to)
+      throws InterruptedException, IOException {
+    Calls calls = connect(0);
+    terminal.confirm(
+        "copies shard " + shard + " to host " + to + ", then deletes it on host " + from);
+    calls.watch(
+        from,
+        stub -> stub.move(MoveRequest.newBuilder().setShard(shard).setFrom(from).setTo(to).build()),
+        placement ->
+            placement.getShardsList().stream()
+                .filter(each -> each.getId() == shard)
+                .forEach(terminal::progress));
+    terminal.done("moved shard " + shard + " from host " + from + " to host " + to);
+  }
+
+  @Command(name = "cancel-move", description = "Take back a shard's move.")
+  void cancelMove(@Parameters(paramLabel = "SHARD") long shard)
+      throws InterruptedException, IOException {
+    Calls calls = connect(0);
+    terminal.confirm("deletes the copy of shard " + shard + " on the target of its move");
+    calls.onAny(0, stub -> stub.cancelMove(target(shard, 0)));
+    terminal.done("shard " + shard + " has no move in progress");
+  }
+
+  @Command(description = "Move all replicas off a host, and show the progress.")
+  void drain(@Parameters(paramLabel = "HOST") long host) throws InterruptedException, IOException {
+    Calls calls = connect(0);
+    terminal.confirm(
+        "copies the shards of host " + host + " to other hosts, then deletes them on it");
+    calls.watch(
+        host,
+        stub -> stub.drain(target(0, host)),
+        placement -> {
+          List<ShardReport> left =
+              placement.getShardsList().stream()
+                  .filter(shard -> shard.getHostsList().contains(host))
+                  .toList();
+          terminal.progress("replicas left on host " + host, String.valueOf(left.size()));
+          left.forEach(terminal::progress);
+        });
+    terminal.done("drained host " + host);
+  }
+
+  @Command(name = "cancel-drain", description = "Let a host take replicas again.")
+  void cancelDrain(@Parameters(paramLabel = "HOST") long host) throws InterruptedException {
+    connect(0).onAny(host, stub -> stub.cancelDrain(target(0, host)));
+    terminal.done("host " + host + " takes replicas");
+  }
+
+  @Command(description = "Take a snapshot of each running replica, one at a time.")
+  void snapshot(
+      @Mixin Group group,
+      @Option(names = "--host", paramLabel = "ID", description = "Only on this host.") long only)
+      throws InterruptedException {
+    Calls calls = connect(group.id);
+    Table table = new Table("group", "host", "index");
+    boolean isTaken = false;
+    for (Survey.Host host : calls.survey().answered.values()) {
+      for (GroupReport replica : host.report().getGroupsList()) {
+        if ((only == 0 || only == host.report().getId()) && replica.getState().equals("RUNNING")) {
+          table.add(
+              replica.getId(),
+              host.report().getId(),
+              calls.onHost(host, stub -> stub.snapshot(target(replica.getId(), 0))).getIndex());
+          isTaken = true;
+        }
+      }
+    }
+    if (!isTaken) {
+      throw new AdminException(
+          "no running replica matches --group and --host; 'members' lists them");
+    }
+    terminal.print(table);
+  }
+
+  @Command(
+      name = "raise-level",
+      description =
+          "Raise each group's feature level. Older releases of Balsa cannot run it afterwards.")
+  void raiseLevel(@Mixin Group group) throws InterruptedException {
+    Calls calls = connect(group.id);
+    for (long id : calls.survey().replicas.keySet()) {
+      calls.onLeader(id, stub -> stub.raiseFeatureLevel(target(id, 0)));
+      terminal.progress("group " + id, "raised");
+    }
+    terminal.print(Listings.groups(calls.refresh()));
+  }
+
+  @Command(
+      name = "raise-version",
+      description = "Raise the application version. Older code cannot run the service afterwards.")
+  void raiseVersion(@Parameters(paramLabel = "VERSION") int version) throws InterruptedException {
+    connect(0)
+        .onAny(
+            0, stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
+    terminal.done("the application version is " + version);
+  }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.Target;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/** Sends each call to a suitable host, and repeats it where that is safe. */
+@NullMarked
+final class Calls {
+  private static final long PAUSE_MILLIS = 250;
+
+  /** One attempt. */
+  interface Rpc<T> {
+    Future<T> start(AdminFutureStub stub);
+  }
+
+  private interface Attempt<T> {
+    T make(int number) throws InterruptedException, ExecutionException;
+  }
+
+  private final Endpoints endpoints;
+  private final Duration timeout;
+  private Survey survey;
+
+  Calls(Endpoints endpoints, long group, Duration timeout) throws InterruptedException {
+    this.endpoints = endpoints;
+    this.timeout = timeout;
+    this.survey = new Survey(endpoints, group);
+  }
+
+  Survey survey() {
+    return survey;
+  }
+
+  Survey refresh() throws InterruptedException {
+    survey = new Survey(survey);
+    return survey;
+  }
+
+  <T> T onLeader(long group, Rpc<T> rpc) throws InterruptedException {
+    return retry(false, number -> rpc.start(timed(survey.leader(group))).get());
+  }
+
+  <T> T onHost(Survey.Host host, Rpc<T> rpc) throws InterruptedException {
+    return retry(false, number -> rpc.start(timed(host)).get());
+  }
+
+  /** For a call that is safe to repeat. */
+  <T> T onAny(long avoided, Rpc<T> rpc) throws InterruptedException {
+    return retry(true, number -> rpc.start(timed(survey.any(number, avoided))).get());
+  }
+
+  Placement placement() throws InterruptedException {
+    try {
+      return onAny(0, stub -> stub.getPlacement(Empty.getDefaultInstance()));
+    } catch (AdminException e) {
+      throw new AdminException(String.valueOf(e.getMessage())); // a read has no unknown outcome
+    }
+  }
+
+  /** As {@link #onAny}, but without a time limit, and reports the placement meanwhile. */
+  void watch(long avoided, Rpc<Empty> rpc, Consumer<Placement> progress)
+      throws InterruptedException {
+    retry(
+        true,
+        number -> {
+          Survey.Host host = survey.any(number, avoided);
+          Future<Empty> call = rpc.start(endpoints.stub(host.address()));
+          while (true) {
+            try {
+              progress.accept(timed(host).getPlacement(Empty.getDefaultInstance()).get());
+            } catch (ExecutionException e) {
+              // The call itself reports what has failed.
+            }
+            try {
+              return call.get(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+              // Still in progress.
+            }
+          }
+        });
+  }
+
+  /** The server's call ends when the old leader steps down, which is before the election ends. */
+  void transfer(long group, long member) throws InterruptedException {
+    retry(
+        true,
+        number -> {
+          Survey.Host leader = survey.leader(group);
+          if (leader.report().getId() == member) {
+            return leader;
+          }
+          timed(leader)
+              .transferLeadership(Target.newBuilder().setGroup(group).setMember(member).build())
+              .get();
+          throw new AdminException("member " + member + " has not taken over", true, true);
+        });
+  }
+
+  private AdminFutureStub timed(Survey.Host host) {
+    return endpoints.stub(host.address()).withDeadlineAfter(timeout.toSeconds(), TimeUnit.SECONDS);
+  }
+
+  private <T> T retry(boolean isRepeatable, Attempt<T> attempt) throws InterruptedException {
+    boolean isUnknown = false;
+    long firstFailure = 0;
+    for (int number = 0; ; number++) {
+      AdminException failure;
+      try {
+        if (number > 0) {
+          refresh();
+        }
+        return attempt.make(number);
+      } catch (ExecutionException e) {
+        failure = AdminException.of(e);
+      } catch (AdminException e) {
+        failure = e;
+      }
+      // A later refusal says nothing about an earlier attempt.
+      isUnknown |= failure.isUnknown;
+      if (number == 0) {
+        firstFailure = System.nanoTime();
+      }
+      if (!failure.isRetryable
+          || (isUnknown && !isRepeatable)
+          || System.nanoTime() - firstFailure > timeout.toNanos()) {
+        throw new AdminException(String.valueOf(failure.getMessage()), isUnknown, false);
+      }
+      Thread.sleep(PAUSE_MILLIS);
+    }
+  }
+}

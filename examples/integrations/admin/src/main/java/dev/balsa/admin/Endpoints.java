@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.remote.proto.AdminGrpc;
+import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** The options that say how to connect, and the connections. */
+@NullMarked
+final class Endpoints {
+  private static final Pattern ADDRESS =
+      Pattern.compile("(?:\\[([0-9a-fA-F:.]+)]|([\\w.-]+)):(\\d{1,5})");
+
+  @Option(
+      names = "--endpoints",
+      split = ",",
+      paramLabel = "HOST:PORT",
+      scope = ScopeType.INHERIT,
+      description = "Remote ports of one or more hosts; the others are discovered.")
+  private List<String> seeds = new ArrayList<>();
+
+  @Option(
+      names = "--cacert",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The servers' CA certificates, as PEM.")
+  private @Nullable Path authorities;
+
+  @Option(
+      names = "--cert",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "The client certificate, as PEM.")
+  private @Nullable Path certificate;
+
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "Its private key, as PEM.")
+  private @Nullable Path key;
+
+  @Option(
+      names = "--plaintext",
+      scope = ScopeType.INHERIT,
+      description = "Allow addresses beyond loopback without TLS.")
+  private boolean isPlaintext;
+
+  private final Map<String, ManagedChannel> channels = new HashMap<>();
+
+  List<String> seeds() {
+    if (seeds.isEmpty()) {
+      throw new IllegalArgumentException(
+          "--endpoints is missing; name a host's remote port as HOST:PORT");
+    }
+    return seeds;
+  }
+
+  /** Throws {@link IllegalArgumentException} if the options do not allow this address. */
+  AdminFutureStub stub(String address) {
+    return AdminGrpc.newFutureStub(channels.computeIfAbsent(address, this::connect));
+  }
+
+  private ManagedChannel connect(String address) {
+    Matcher parts = ADDRESS.matcher(address);
+    if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
+      throw new IllegalArgumentException(
+          "an endpoint must be HOST:PORT with a port up to 65535, but is '" + address + "'");
+    }
+    String host = parts.group(1) != null ? parts.group(1) : parts.group(2);
+    return NettyChannelBuilder.forAddress(host, Integer.parseInt(parts.group(3)), credentials(host))
+        .disableRetry()
+        .proxyDetector(any -> null)
+        .keepAliveTime(20, TimeUnit.SECONDS)
+        .maxInboundMessageSize(256 << 20)
+        .build();
+  }
+
+  private ChannelCredentials credentials(String host) {
+    if (authorities == null && certificate == null && key == null) {
+      InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
+      if (!isPlaintext
+          && !(literal != null
+              ? literal.isLoopbackAddress()
+              : host.equalsIgnoreCase("localhost"))) {
+        throw new IllegalArgumentException(
+            host + " is not a loopback address; pass --cacert, --cert and --key, or --plaintext");
+      }
+      return InsecureChannelCredentials.create();
+    }
+    if (authorities == null || certificate == null || key == null || isPlaintext) {
+      throw new IllegalArgumentException(
+          "TLS needs all of --cacert, --cert and --key, and no --plaintext");
+    }
+    try {
+      Certificates tls = Certificates.of(certificate, key, authorities);
+      return TlsChannelCredentials.newBuilder()
+          .keyManager(tls.keyManager())
+          .trustManager(tls.trustManager())
+          .build();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("cannot use --cacert, --cert and --key: " + e, e);
+    }
+  }
+
+  void close() {
+    channels.values().forEach(ManagedChannel::shutdownNow);
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.MemberReport;
+import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.RepairReport;
+import dev.balsa.remote.proto.ShardReport;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The tables of the commands that change nothing. */
+@NullMarked
+final class Listings {
+  private Listings() {}
+
+  static Table hosts(Survey survey, @Nullable List<Long> draining) {
+    Table table =
+        new Table(
+            "host",
+            "peer_address",
+            "client_address",
+            "reachable",
+            "draining",
+            "groups",
+            "leads",
+            "max_level");
+    for (MemberReport host : survey.newest().getHostsList()) {
+      long id = host.getId();
+      Optional<HostReport> report =
+          Optional.ofNullable(survey.answered.get(id)).map(Survey.Host::report);
+      table.add(
+          id,
+          host.getPeerAddress(),
+          host.getClientAddress(),
+          report.isPresent(),
+          draining == null ? null : draining.contains(id),
+          report.map(HostReport::getGroupsCount).orElse(null),
+          report
+              .map(
+                  own ->
+                      own.getGroupsList().stream().filter(group -> group.getLeader() == id).count())
+              .orElse(null),
+          report.map(HostReport::getSupportedFeatureLevel).orElse(null));
+    }
+    return table;
+  }
+
+  static Table groups(Survey survey) {
+    Table table =
+        new Table(
+            "group",
+            "leader",
+            "term",
+            "commit",
+            "voters",
+            "learners",
+            "max_lag",
+            "level",
+            "version");
+    for (long id : survey.replicas.keySet()) {
+      GroupReport group = survey.group(id);
+      table.add(
+          id,
+          idOrNull(group.getLeader()),
+          group.getTerm(),
+          group.getCommit(),
+          ids(group, true),
+          ids(group, false),
+          group.getMembersList().stream()
+              .filter(MemberReport::hasLag)
+              .map(MemberReport::getLag)
+              .max(Long::compare)
+              .orElse(null),
+          group.getFeatureLevel(),
+          group.getApplicationVersion());
+    }
+    return table;
+  }
+
+  private static List<Long> ids(GroupReport group, boolean isVoter) {
+    return group.getMembersList().stream()
+        .filter(member -> member.getVoter() == isVoter)
+        .map(MemberReport::getId)
+        .toList();
+  }
+
+  private static @Nullable Long idOrNull(long id) {
+    return id == 0 ? null : id;
+  }
+
+  static Table members(Survey survey) {
+    Table table =
+        new Table("group", "member", "role", "state", "lag", "applied", "snapshot", "problems");
+    for (long id : survey.replicas.keySet()) {
+      GroupReport group = survey.group(id);
+      for (MemberReport member : group.getMembersList()) {
+        Optional<GroupReport> own = Optional.ofNullable(survey.replicasOf(id).get(member.getId()));
+        String role = member.getVoter() ? "voter" : "learner";
+        String absence = survey.answered.containsKey(member.getId()) ? "STOPPED" : "UNREACHABLE";
+        table.add(
+            id,
+            member.getId(),
+            member.getId() == group.getLeader() ? "leader" : role,
+            own.map(GroupReport::getState).orElse(absence),
+            member.hasLag() ? member.getLag() : null,
+            own.map(GroupReport::getApplied).orElse(null),
+            own.map(GroupReport::getSnapshot).orElse(null),
+            own.map(report -> List.copyOf(report.getProblemsList())).orElse(null));
+      }
+    }
+    return table;
+  }
+
+  static Table shards(Placement placement) {
+    Table table = new Table("shard", "phase", "hosts", "from", "to", "version", "problem");
+    for (ShardReport shard : placement.getShardsList()) {
+      table.add(
+          shard.getId(),
+          shard.getPhase(),
+          List.copyOf(shard.getHostsList()),
+          idOrNull(shard.getFrom()),
+          idOrNull(shard.getTo()),
+          shard.getApplicationVersion(),
+          shard.getProblem());
+    }
+    return table;
+  }
+
+  static Table repairs(List<HostReport> hosts) {
+    Table table = new Table("host", "group", "kind", "phase", "description");
+    for (HostReport host : hosts) {
+      for (RepairReport repair : host.getRepairsList()) {
+        table.add(
+            host.getId(),
+            repair.getGroup() < 0 ? null : repair.getGroup(),
+            repair.getKind(),
+            repair.getPhase(),
+            repair.getDescription());
+      }
+    }
+    return table;
+  }
+}

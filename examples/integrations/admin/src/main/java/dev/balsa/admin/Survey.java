@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.MemberReport;
+import dev.balsa.remote.proto.Target;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** What the hosts of a service report about themselves at one time. */
+@NullMarked
+final class Survey {
+  private static final long ANSWER_SECONDS = 10;
+
+  /** A host that answered. */
+  record Host(String address, HostReport report) {}
+
+  final Map<Long, Host> answered = new TreeMap<>();
+
+  /** By group, then by host. */
+  final Map<Long, Map<Long, GroupReport>> replicas = new TreeMap<>();
+
+  /** Why an address gave no report. */
+  private final Map<String, String> failures = new LinkedHashMap<>();
+
+  private final Endpoints endpoints;
+  private final long filter;
+
+  /** Asks the seeds, then the other hosts that they name, about one group, or all for 0. */
+  Survey(Endpoints endpoints, long filter) throws InterruptedException {
+    this.endpoints = endpoints;
+    this.filter = filter;
+    ask(endpoints.seeds());
+    if (answered.isEmpty()) {
+      throw new AdminException(
+          failures.entrySet().stream()
+              .map(each -> each.getKey() + ": " + each.getValue())
+              .collect(Collectors.joining("; ")));
+    }
+    discover();
+  }
+
+  /** Asks again, also if the seeds have stopped since. */
+  Survey(Survey earlier) throws InterruptedException {
+    this.endpoints = earlier.endpoints;
+    this.filter = earlier.filter;
+    ask(earlier.answered.values().stream().map(Host::address).toList());
+    if (answered.isEmpty()) {
+      throw new AdminException("no host answers any more; check that they run", false, true);
+    }
+    discover();
+  }
+
+  private void discover() throws InterruptedException {
+    ask(
+        silent().stream()
+            .map(MemberReport::getClientAddress)
+            .filter(address -> !failures.containsKey(address))
+            .toList());
+  }
+
+  private void ask(List<String> addresses) throws InterruptedException {
+    Map<String, Future<HostReport>> calls = new LinkedHashMap<>();
+    for (String address : addresses) {
+      try {
+        calls.put(
+            address,
+            endpoints
+                .stub(address)
+                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .inspect(Target.newBuilder().setGroup(filter).build()));
+      } catch (IllegalArgumentException e) {
+        if (endpoints.seeds().contains(address)) {
+          throw e;
+        }
+        failures.put(
+            address,
+            "its client address is unusable ("
+                + e.getMessage()
+                + "); add its remote port to --endpoints");
+      }
+    }
+    for (var call : calls.entrySet()) {
+      try {
+        HostReport report = call.getValue().get();
+        answered.put(report.getId(), new Host(call.getKey(), report));
+        report
+            .getGroupsList()
+            .forEach(
+                group ->
+                    replicas
+                        .computeIfAbsent(group.getId(), id -> new TreeMap<>())
+                        .put(report.getId(), group));
+      } catch (ExecutionException e) {
+        failures.put(call.getKey(), String.valueOf(AdminException.of(e).getMessage()));
+      }
+    }
+  }
+
+  /** The report with the newest list of hosts. */
+  HostReport newest() {
+    return answered.values().stream()
+        .map(Host::report)
+        .max(Comparator.comparingLong(HostReport::getHostsIndex))
+        .orElseThrow();
+  }
+
+  List<MemberReport> silent() {
+    return newest().getHostsList().stream()
+        .filter(host -> !answered.containsKey(host.getId()))
+        .toList();
+  }
+
+  String whySilent(MemberReport host) {
+    return failures.getOrDefault(host.getClientAddress(), "add its remote port to --endpoints");
+  }
+
+  Map<Long, GroupReport> replicasOf(long group) {
+    Map<Long, GroupReport> found = replicas.get(group == 0 ? newest().getMainGroup() : group);
+    if (found == null) {
+      throw new AdminException(
+          "no host that answers runs group " + group + "; 'groups' lists those that run");
+    }
+    return found;
+  }
+
+  /** A report of the latest term; the leader's if it has answered. */
+  GroupReport group(long group) {
+    return replicasOf(group).entrySet().stream()
+        .max(
+            Comparator.<Map.Entry<Long, GroupReport>>comparingLong(
+                    each -> each.getValue().getTerm())
+                .thenComparing(each -> each.getValue().getLeader() == each.getKey())
+                .thenComparingLong(each -> each.getValue().getCommit()))
+        .orElseThrow()
+        .getValue();
+  }
+
+  Host leader(long group) {
+    GroupReport report = group(group);
+    Host leader = answered.get(report.getLeader());
+    if (leader == null) {
+      throw new AdminException(
+          "group "
+              + report.getId()
+              + " has no leader that answers; start a majority, or add the leader to --endpoints",
+          false,
+          true);
+    }
+    return leader;
+  }
+
+  /** The current hosts in rotation, with {@code avoided} last. */
+  Host any(int attempt, long avoided) {
+    List<Host> hosts =
+        answered.values().stream()
+            .sorted(
+                Comparator.comparing(
+                    host ->
+                        host.report().getId() == avoided
+                            || host.report().getHostsIndex() < newest().getHostsIndex()))
+            .toList();
+    return hosts.get(attempt % hosts.size());
+  }
+}

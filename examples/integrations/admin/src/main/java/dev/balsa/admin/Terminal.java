@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.ShardReport;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** Results on standard output; questions, progress and warnings on standard error. */
+@NullMarked
+final class Terminal {
+  @Option(
+      names = "--json",
+      scope = ScopeType.INHERIT,
+      description = "Print the result as a JSON array of objects.")
+  private boolean isJson;
+
+  @Option(
+      names = "--yes",
+      scope = ScopeType.INHERIT,
+      description = "Do not ask before deleting or removing.")
+  private boolean isConfirmed;
+
+  private final BufferedReader in;
+  private final PrintWriter out;
+  private final PrintWriter err;
+  private final Map<String, String> shown = new HashMap<>();
+
+  Terminal(BufferedReader in, PrintWriter out, PrintWriter err) {
+    this.in = in;
+    this.out = out;
+    this.err = err;
+  }
+
+  void print(Table table) {
+    if (isJson) {
+      table.printJson(out);
+    } else {
+      table.print(out);
+    }
+  }
+
+  void done(String result) {
+    if (isJson) {
+      print(new Table("result").add(result));
+    } else {
+      out.println(result);
+    }
+  }
+
+  void warn(String message) {
+    err.println("balsa-admin: " + Table.escape(message));
+  }
+
+  /** Prints a subject's state if it has changed. */
+  void progress(String subject, String state) {
+    if (!state.equals(shown.put(subject, state))) {
+      err.println(subject + ": " + Table.escape(state));
+    }
+  }
+
+  void progress(ShardReport shard) {
+    if (shard.getTo() != 0) {
+      progress(
+          "shard " + shard.getId(),
+          shard.getPhase()
+              + ", host "
+              + shard.getFrom()
+              + " to "
+              + shard.getTo()
+              + (shard.getProblem().isEmpty() ? "" : " (" + shard.getProblem() + ")"));
+    }
+  }
+
+  /** Anything but "yes" refuses, the end of the input too. */
+  void confirm(String consequence) throws IOException {
+    if (isConfirmed) {
+      return;
+    }
+    err.print("This " + consequence + ". Type yes to continue: ");
+    err.flush();
+    String answer = in.readLine();
+    if (answer == null || !answer.strip().equals("yes")) {
+      throw new AdminException("not confirmed, so nothing was changed; type yes, or pass --yes");
+    }
+  }
+}

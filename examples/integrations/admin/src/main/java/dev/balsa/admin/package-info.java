@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The command-line tool {@code balsa-admin}. */
+package dev.balsa.admin;

@@ -1,0 +1,255 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.gson.JsonParser;
+import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.Authorizer.Action;
+import dev.balsa.remote.RemoteClient;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.remote.TestCa;
+import dev.balsa.remote.TestCluster;
+import dev.balsa.remote.proto.AdminGrpc;
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.RepairReport;
+import dev.balsa.remote.proto.ShardReport;
+import dev.balsa.remote.proto.Target;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.BufferedReader;
+import java.io.PrintWriter;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** After packaging, the servers here run their relocated gRPC beside the tool's ordinary one. */
+@Timeout(180)
+class AdminToolTest {
+  @TempDir Path directory;
+  private final TestCluster cluster = new TestCluster();
+  private List<String> options = List.of();
+  private String input = "";
+  private String errors;
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private void start(boolean isSharded) throws Exception {
+    cluster.start(directory, 3, isSharded, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    options = List.of("--endpoints", cluster.host(1).address);
+  }
+
+  private String run(int status, String command) {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    int actual =
+        AdminTool.run(
+            new BufferedReader(new StringReader(input)),
+            new PrintWriter(out),
+            new PrintWriter(err),
+            Stream.concat(options.stream(), Stream.of(command.split(" ", -1)))
+                .toArray(String[]::new));
+    errors = err.toString();
+    assertThat(actual).as("%s: %s%s", command, out, err).isEqualTo(status);
+    return out.toString();
+  }
+
+  private void fails(int status, String command, String message) {
+    assertThat(run(status, command)).isEmpty();
+    assertThat(errors).contains(message);
+  }
+
+  private List<String> column(String command, String name) {
+    return JsonParser.parseString(run(0, command + " --json")).getAsJsonArray().asList().stream()
+        .map(row -> row.getAsJsonObject().get(name).toString().replace("\"", ""))
+        .toList();
+  }
+
+  @Test
+  void administersOneGroup() throws Exception {
+    start(false);
+    assertThat(run(0, "hosts"))
+        .startsWith("HOST  PEER_ADDRESS")
+        .contains(cluster.host(3).address)
+        .hasLineCount(4);
+    run(0, "transfer 3");
+    run(0, "transfer 2");
+    assertThat(column("groups", "leader")).containsExactly("2");
+    fails(1, "transfer 9", "not a voter");
+    fails(1, "members --group 9", "runs group 9");
+    fails(1, "drain 1 --yes", "no shards");
+
+    var joiner = cluster.join();
+    fails(1, "add 4 " + joiner.peerAddress + "\nnote", "line break");
+    run(0, "add 4 " + joiner.peerAddress + " --client-address " + joiner.address);
+    assertThat(column("groups", "learners")).containsExactly("[4]");
+    run(0, "promote 4");
+    assertThat(column("raise-level", "level"))
+        .containsExactly("" + RaftHost.supportedFeatureLevel());
+    fails(1, "raise-version 3", "supports only");
+    run(0, "raise-version 2");
+    TestCluster.await(() -> column("groups", "version").equals(List.of("2")));
+    assertThat(column("snapshot", "host")).containsExactly("1", "2", "3", "4");
+    fails(1, "snapshot --host 9", "no running replica");
+    assertThat(column("repairs", "kind")).isEmpty();
+
+    joiner.stop();
+    try (var client = RemoteClient.builder(cluster.host(1).address).build(TestCluster.PROTOCOL)) {
+      client.propose(1L).get();
+    }
+    assertThat(column("members", "state"))
+        .containsExactly("RUNNING", "RUNNING", "RUNNING", "UNREACHABLE");
+    assertThat(Long.parseLong(column("members", "lag").get(3))).isGreaterThanOrEqualTo(2);
+    assertThat(errors).contains("host 4 does not answer");
+    input = "no\n";
+    fails(1, "remove 4", "not confirmed");
+    assertThat(column("groups", "voters")).containsExactly("[1,2,3,4]");
+    input = "yes\n";
+    run(0, "remove 4");
+    assertThat(column("groups", "voters")).containsExactly("[1,2,3]");
+  }
+
+  @Test
+  void administersShards() throws Exception {
+    start(true);
+    run(0, "create 7 --hosts 1,2,3");
+    run(0, "add 4 " + cluster.join().peerAddress);
+    for (String command :
+        List.of("delete 7", "move 7 --from 3 --to 4", "cancel-move 7", "drain 3", "remove 4")) {
+      fails(1, command, "not confirmed");
+    }
+    fails(1, "remove 3 --group 7 --yes", "use move or drain");
+    fails(2, "transfer 2", "--group");
+    assertThat(column("shards", "hosts")).containsExactly("[1,2,3]");
+    run(0, "transfer 3 --group 7");
+    assertThat(column("move 7 --from 3 --to 4 --yes", "result"))
+        .containsExactly("moved shard 7 from host 3 to host 4");
+        errors + run(0, "hosts") + run(0, "groups") + run(0, "shards") + run(0, "--help"));
+    assertThat(column("members --group 7", "member")).containsExactly("1", "2", "4");
+    run(0, "cancel-move 7 --yes");
+    run(0, "drain 4 --yes");
+    assertThat(errors).contains("replicas left on host 4");
+    assertThat(column("hosts", "draining")).containsExactly("false", "false", "false", "true");
+    run(0, "cancel-drain 4");
+    assertThat(column("hosts", "draining")).containsOnly("false");
+    run(0, "remove 4 --yes");
+    assertThat(column("hosts", "host")).containsExactly("1", "2", "3");
+    run(0, "raise-version 2");
+    assertThat(column("shards", "version")).containsExactly("2");
+    assertThat(column("raise-level", "group")).hasSize(2);
+    run(0, "delete 7 --yes");
+    assertThat(column("shards", "shard")).isEmpty();
+  }
+
+  @Test
+  void progressShowsEachPhaseOfAMoveOnce() {
+    StringWriter err = new StringWriter();
+    Terminal terminal = new Terminal(null, null, new PrintWriter(err));
+    var shard = ShardReport.newBuilder().setId(7).setFrom(1).setTo(4).setPhase("JOINING");
+    terminal.progress(shard.build());
+    terminal.progress(shard.build());
+    terminal.progress(shard.setPhase("CATCHING_UP").setProblem("slow").build());
+    assertThat(err.toString().lines()).containsExactly("shard 7: JOINING, host 1 to 4", "shard 7: CATCHING_UP, host 1 to 4 (slow)");
+  }
+
+  @Test
+  void needsATrustedCertificateAndTheRightToAdminister() throws Exception {
+    TestCa ca = new TestCa(directory);
+    Certificates tls = ca.certificates("CN=host", ca);
+    var node = cluster.start(directory, 1, false, server -> server).host(1).node;
+    try (RemoteServer server =
+        RemoteServer.forAdministration(node)
+            .tls(tls.keyManager(), tls.trustManager())
+            .authorizer(
+                (caller, action, group) ->
+                    action == Action.INSPECT || caller.commonName().orElseThrow().equals("ops"))
+            .start()) {
+      Function<Path, List<String>> as =
+          pem ->
+              List.of(
+                  "--endpoints=" + server.address(),
+                  "--cacert=" + ca.file,
+                  "--cert=" + pem,
+                  "--key=" + pem);
+      fails(2, "hosts", "--endpoints is missing");
+      fails(2, "hosts --endpoints 0.0.0.0:" + server.port(), "--plaintext");
+      fails(2, "hosts --key k --endpoints " + server.address(), "TLS needs all of");
+      fails(1, "raise-version 2 --endpoints " + server.address(), "TLS options");
+      options = as.apply(new TestCa(directory).pem("CN=ops"));
+      fails(1, "raise-version 2", "TLS options");
+      options = as.apply(ca.pem("CN=alice"));
+      fails(1, "raise-version 2", "does not allow ADMINISTER to CN=alice");
+      assertThat(column("groups", "version")).containsExactly("1");
+      options = as.apply(ca.pem("CN=ops"));
+      run(0, "raise-version 2");
+      assertThat(node.applicationVersion()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void serverTextStaysTextAndAnUnknownChangeIsNotRepeated() throws Exception {
+    String text = "a\n\033[2J\"$1\\%s" + (char) 0x202e;
+    AtomicInteger removals = new AtomicInteger();
+    var fake =
+        new AdminGrpc.AdminImplBase() {
+          @Override
+          public void inspect(Target in, StreamObserver<HostReport> out) {
+            out.onNext(
+                HostReport.newBuilder()
+                    .setId(1)
+                    .setMainGroup(1)
+                    .addGroups(GroupReport.newBuilder().setId(1).setLeader(1))
+                    .addRepairs(RepairReport.newBuilder().setDescription(text))
+                    .build());
+            out.onCompleted();
+          }
+
+          @Override
+          public void remove(Target in, StreamObserver<Empty> out) {
+            removals.incrementAndGet();
+            out.onError(Status.UNAVAILABLE.withDescription(text).asException());
+          }
+        };
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(fake)
+            .build()
+            .start();
+    try {
+      options = List.of("--endpoints=127.0.0.1:" + server.getPort());
+      assertThat(run(0, "repairs")).hasLineCount(2).matches("[ -~\r\n]*");
+      assertThat(
+              JsonParser.parseString(run(0, "--json repairs"))
+                  .getAsJsonArray()
+                  .get(0)
+                  .getAsJsonObject()
+                  .get("description")
+                  .getAsString())
+          .isEqualTo(text);
+      fails(3, "--yes remove 2", "outcome is unknown");
+      assertThat(errors).hasLineCount(2).matches("[ -~\r\n]*");
+      assertThat(removals).hasValue(1);
+    } finally {
+      server.shutdownNow();
+    }
+  }
+}

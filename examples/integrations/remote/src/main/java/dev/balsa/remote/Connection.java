@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.remote.proto.DataGrpc;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.ResponseBatch;
+import io.grpc.ChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.stub.StreamObserver;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client's pipeline to one host, until its first failure. It sends nothing before the server's
+ * first message, so a failure to connect is a definite refusal.
+ *
+ * <p><b>Threads.</b> Its state belongs to the client's loop.
+ */
+@NullMarked
+final class Connection implements StreamObserver<ResponseBatch> {
+  private record Attempt(PendingCall call, Consumer<Response> done, long startNanos) {}
+
+  private final String address;
+  private final Hosts hosts;
+  private final Queue<Attempt> unsent = new ArrayDeque<>();
+  private final Map<Long, Attempt> sent = new LinkedHashMap<>();
+  final long startNanos = System.nanoTime();
+  private @Nullable ManagedChannel channel;
+  private @Nullable StreamObserver<RequestBatch> out;
+
+  /** 0 until the server's first message. */
+  private int maxMessageBytes;
+
+  private long lastId;
+  private boolean isClosed;
+
+  Connection(String address, Hosts hosts) {
+    this.address = address;
+    this.hosts = hosts;
+  }
+
+  void open(ChannelCredentials credentials) {
+    try {
+      InetSocketAddress target = Wire.address(address);
+      channel =
+          NettyChannelBuilder.forAddress(target.getHostString(), target.getPort(), credentials)
+              .eventLoopGroup(hosts.loop)
+              .channelType(NioSocketChannel.class)
+              .directExecutor()
+              .disableRetry()
+              .disableServiceConfigLookUp()
+              .proxyDetector(any -> null)
+              .flowControlWindow(4 << 20)
+              .maxInboundMessageSize(Wire.MAX_MESSAGE_BYTES + Wire.ENVELOPE_BYTES)
+              .build();
+      out = DataGrpc.newStub(channel).pipeline(this);
+    } catch (RuntimeException e) {
+      onError(e);
+    }
+  }
+
+  boolean isReady() {
+    return maxMessageBytes > 0 && !isClosed;
+  }
+
+  boolean isClosed() {
+    return isClosed;
+  }
+
+  /** Sends the call together with all others of this loop iteration. */
+  void send(PendingCall call, Consumer<Response> done) {
+    if (unsent.isEmpty()) {
+      Wire.post(hosts.loop, this::flush);
+    }
+    unsent.add(new Attempt(call, done, System.nanoTime()));
+  }
+
+  private void flush() {
+    while (isReady() && !unsent.isEmpty()) {
+      RequestBatch.Builder batch = RequestBatch.newBuilder();
+      int bytes = 0;
+      while (!unsent.isEmpty() && batch.getRequestsCount() < Wire.MAX_BATCH) {
+        PendingCall call = unsent.element().call();
+        int size = call.request.getCommand().size() + call.request.getQuery().size();
+        if (call.result.isDone()) {
+          unsent.remove(); // it may have been reported as refused, so it must never be sent
+        } else if (size > maxMessageBytes) {
+          fail(
+              unsent.remove(),
+              Failures.refused("TOO_LARGE", Failures.tooLarge("request", size, maxMessageBytes)));
+        } else if (bytes + size > maxMessageBytes) {
+          break;
+        } else {
+          bytes += size;
+          call.isSent = true;
+          sent.put(++lastId, unsent.remove());
+          batch.addRequests(call.request.setId(lastId));
+        }
+      }
+      Objects.requireNonNull(out).onNext(batch.build());
+    }
+  }
+
+  @Override
+  public void onNext(ResponseBatch batch) {
+    Wire.post(hosts.loop, () -> receive(batch));
+  }
+
+  private void receive(ResponseBatch batch) {
+    if (batch.getHostsCount() > 0) {
+      hosts.learn(batch.getHostsList());
+    }
+    for (Response response : batch.getResponsesList()) {
+      Attempt attempt = sent.remove(response.getId());
+      if (attempt != null) {
+        attempt.done().accept(response);
+      }
+    }
+    if (maxMessageBytes == 0) {
+      maxMessageBytes = batch.getMaxMessageBytes();
+      flush();
+    }
+  }
+
+  @Override
+  public void onError(Throwable error) {
+    String why =
+        error.getCause() == null ? String.valueOf(error.getMessage()) : error.getCause().toString();
+    Wire.post(hosts.loop, () -> close(why));
+  }
+
+  @Override
+  public void onCompleted() {
+    Wire.post(hosts.loop, () -> close("the server ended the connection"));
+  }
+
+  void closeIfSilent(Duration timeout) {
+    if (isClosed || (isReady() && sent.isEmpty())) {
+      return;
+    }
+    long since = isReady() ? sent.values().iterator().next().startNanos() : startNanos;
+    if (System.nanoTime() - since > timeout.toNanos()) {
+      close("no response within attemptTimeout=" + timeout.toMillis() + " ms");
+    }
+  }
+
+  void close(String why) {
+    if (isClosed) {
+      return;
+    }
+    String detail =
+        address
+            + ": "
+            + why
+            + (isReady()
+                ? ""
+                : "; check the address, the TLS settings of both sides and maxConnections");
+    isClosed = true;
+    if (channel != null) {
+      channel.shutdownNow();
+    }
+    Failure unknown = Failures.unknown("UNREACHABLE", detail);
+    sent.values().forEach(attempt -> fail(attempt, unknown));
+    sent.clear();
+    Failure refused = Failures.refused("UNREACHABLE", detail);
+    unsent.forEach(attempt -> fail(attempt, refused));
+    unsent.clear();
+  }
+
+  private static void fail(Attempt attempt, Failure failure) {
+    attempt.done().accept(Response.newBuilder().setFailure(failure).build());
+  }
+}

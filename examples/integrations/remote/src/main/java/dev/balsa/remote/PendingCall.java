@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/** One call of a client, through all of its attempts. It belongs to the client's loop. */
+@NullMarked
+final class PendingCall {
+  final Request.Builder request;
+  final long startNanos = System.nanoTime();
+
+  /** Completed once by the loop, also with a failure as a response. */
+  final CompletableFuture<Response> result = new CompletableFuture<>();
+
+  /** An attempt was sent and has no response yet. */
+  boolean isSent;
+
+  /** An earlier attempt ended as unknown. */
+  boolean maybeApplied;
+
+  int retries;
+
+  PendingCall(Request.Builder request) {
+    this.request = request;
+  }
+
+  /**
+   * The outcome of the whole call. A refusal speaks only for the last attempt, and only commands
+   * have effects.
+   */
+  Response failed(Failure last) {
+    boolean isUnknown = request.hasCommand() && (maybeApplied || isSent);
+    return Response.newBuilder()
+        .setFailure(
+            last.toBuilder()
+                .setOutcome(isUnknown ? Failure.Outcome.UNKNOWN : Failure.Outcome.REFUSED))
+        .build();
+  }
+}

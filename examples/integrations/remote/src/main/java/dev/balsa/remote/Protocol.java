@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.service.Codec;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The codecs that a server and its clients share.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <Q> the type of the queries
+ * @param <A> the type of their answers
+ * @param commands the same codec as the state machine's
+ * @param results never sees a null result
+ * @param queries its bytes are never stored
+ * @param answers never sees a null answer
+ */
+@NullMarked
+public record Protocol<C, R, Q, A>(
+    Codec<C> commands, Codec<R> results, Codec<Q> queries, Codec<A> answers) {
+  /** Derives each codec with {@link Codec#of(Class)}. */
+  public static <C, R, Q, A> Protocol<C, R, Q, A> of(
+      Class<C> commands, Class<R> results, Class<Q> queries, Class<A> answers) {
+    return new Protocol<>(
+        Codec.of(commands), Codec.of(results), Codec.of(queries), Codec.of(answers));
+  }
+}

@@ -1,0 +1,333 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import io.grpc.ChannelCredentials;
+import io.grpc.TlsChannelCredentials;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client of {@link RemoteServer}s. It finds each shard's hosts, prefers the leader, and retries
+ * through one session per shard, so that a command is applied at most once, and exactly once if its
+ * call succeeds. Calls in flight together may run in any order.
+ *
+ * <p>Futures fail with {@link RemoteRefusedException} if the call had no effect, and otherwise with
+ * {@link OutcomeUnknownException}. Cancelling one does not stop its call.
+ *
+ * <p><b>Threads.</b> Safe for any thread; share one. Futures complete on its only thread, a daemon,
+ * so their callbacks must not block.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <Q> the type of the queries
+ * @param <A> the type of their answers
+ */
+@NullMarked
+public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
+  private static final long TICK_MILLIS = 100;
+
+  /** Beyond this many shards, the routes of those without a session are dropped. */
+  private static final int MAX_ROUTES = 65_536;
+
+  private final Protocol<C, R, Q, A> protocol;
+  private final Hosts hosts;
+  private final Duration timeout;
+  private final Duration attemptTimeout;
+  private final int maxRequests;
+  private final Semaphore capacity;
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+
+  /** Belongs to the loop. */
+  private final Map<Long, ShardCalls> shards = new HashMap<>();
+
+  private RemoteClient(Builder builder, Protocol<C, R, Q, A> protocol) {
+    this.protocol = Objects.requireNonNull(protocol, "protocol");
+    this.timeout = builder.timeout;
+    this.attemptTimeout = builder.attemptTimeout;
+    this.maxRequests = builder.maxRequests;
+    this.capacity = new Semaphore(maxRequests);
+    this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext);
+    var unused =
+        hosts.loop.scheduleWithFixedDelay(
+            this::expire, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  /**
+   * Begins to set up a client with the {@code host:port} of one or more servers of one service. It
+   * learns the others from them.
+   */
+  public static Builder builder(String... addresses) {
+    if (addresses.length == 0) {
+      throw new IllegalArgumentException(
+          "no address is given; name at least one server as host:port");
+    }
+    return new Builder(List.of(addresses));
+  }
+
+  /** Applies a command in the only group. */
+  public CompletableFuture<Indexed<R>> propose(C command) {
+    return propose(0, command);
+  }
+
+  /** Applies a command in a shard, and returns its result and log index. */
+  public CompletableFuture<Indexed<R>> propose(long shard, C command) {
+    return call(
+        "INVALID_COMMAND",
+        () -> Request.newBuilder().setShard(shard).setCommand(encode(protocol.commands(), command)),
+        response -> new Indexed<>(response.getIndex(), decode(protocol.results(), response)));
+  }
+
+  /** A linearizable query of the only group. */
+  public CompletableFuture<A> query(Q query) {
+    return query(0, query);
+  }
+
+  /** A linearizable query of a shard. Its outcome is never unknown. */
+  public CompletableFuture<A> query(long shard, Q query) {
+    return read(Request.newBuilder().setShard(shard), query);
+  }
+
+  /**
+   * A query that needs no quorum and may be stale, as {@link RaftNode#readAtLeast}.
+   *
+   * @param shard 0 for the only group
+   * @param index the query sees at least this log index of the shard; 0 for any state
+   */
+  public CompletableFuture<A> queryAtLeast(long shard, long index, Q query) {
+    return read(Request.newBuilder().setShard(shard).setMinIndex(index), query);
+  }
+
+  private CompletableFuture<A> read(Request.Builder request, Q query) {
+    return call(
+        "QUERY_FAILED",
+        () -> request.setQuery(encode(protocol.queries(), query)),
+        response -> decode(protocol.answers(), response));
+  }
+
+  private static <T> ByteString encode(Codec<T> codec, T value) {
+    return ByteString.copyFrom(codec.encode(Objects.requireNonNull(value, "it is null")));
+  }
+
+  @SuppressWarnings("NullAway") // as nullable as what the service returned
+  private static <T> T decode(Codec<T> codec, Response response) {
+    try {
+      return response.hasValue() ? codec.decode(response.getValue().toByteArray()) : null;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private <T> CompletableFuture<T> call(
+      String reasonIfInvalid, Supplier<Request.Builder> request, Function<Response, T> decoder) {
+    PendingCall call;
+    try {
+      call = new PendingCall(request.get());
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(
+          new RemoteRefusedException(reasonIfInvalid, "the request does not encode: " + e));
+    }
+    if (!capacity.tryAcquire()) {
+      return CompletableFuture.failedFuture(
+          new RemoteRefusedException(
+              "OVERLOADED",
+              "the client has maxRequests="
+                  + maxRequests
+                  + " calls in flight; wait for some, or raise the limit"));
+    }
+    CompletableFuture<T> future = new ClientFuture<>(hosts.loop);
+    var unused =
+        call.result.thenAccept(
+            response -> {
+              capacity.release();
+              if (response.hasFailure()) {
+                future.completeExceptionally(exception(response.getFailure()));
+                return;
+              }
+              try {
+                future.complete(decoder.apply(response));
+              } catch (RuntimeException | Error e) {
+                call.maybeApplied = true;
+                future.completeExceptionally(
+                    exception(
+                        call.failed(
+                                Failures.unknown(
+                                    "RESULT_UNREADABLE",
+                                    "the request has run, but its result does not decode ("
+                                        + e
+                                        + "); use the service's codec"))
+                            .getFailure()));
+              }
+            });
+    if (!Wire.post(hosts.loop, () -> start(call))) {
+      refuseAsClosed(call);
+    }
+    return future;
+  }
+
+  private static RaftException exception(Failure failure) {
+    return failure.getOutcome() == Failure.Outcome.REFUSED
+        ? new RemoteRefusedException(failure.getReason(), failure.getDetail())
+        : new OutcomeUnknownException(
+            "the command may have been applied; its call ended with "
+                + failure.getReason()
+                + ": "
+                + failure.getDetail());
+  }
+
+  private void start(PendingCall call) {
+    if (isClosed.get()) {
+      refuseAsClosed(call);
+    } else {
+      shards
+          .computeIfAbsent(call.request.getShard(), shard -> new ShardCalls(shard, hosts))
+          .start(call);
+    }
+  }
+
+  private static void refuseAsClosed(PendingCall call) {
+    call.result.complete(call.failed(Failures.refused("STOPPED", "the client is closed")));
+  }
+
+  private void expire() {
+    hosts.expire(attemptTimeout);
+    shards.values().forEach(shard -> shard.expire(timeout));
+    if (shards.size() > MAX_ROUTES) {
+      shards.values().removeIf(ShardCalls::isUnused);
+    }
+  }
+
+  /**
+   * Fails the calls in flight, tries for 1 s to close the sessions, and disconnects. It waits for
+   * that, except in a callback.
+   */
+  @Override
+  public void close() {
+    if (isClosed.compareAndSet(false, true)) {
+      hosts.loop.execute(this::closeSessions);
+    }
+    if (!hosts.loop.inEventLoop()) {
+      hosts.loop.parent().terminationFuture().awaitUninterruptibly(10, TimeUnit.SECONDS);
+    }
+  }
+
+  private void closeSessions() {
+    var unused =
+        CompletableFuture.allOf(
+                shards.values().stream()
+                    .map(ShardCalls::close)
+                    .toArray(CompletableFuture<?>[]::new))
+            .orTimeout(1, TimeUnit.SECONDS)
+            .whenCompleteAsync((none, late) -> disconnect(), hosts.loop);
+  }
+
+  private void disconnect() {
+    shards.values().forEach(ShardCalls::abort);
+    hosts.close();
+    var unused = hosts.loop.parent().shutdownGracefully(50, 1000, TimeUnit.MILLISECONDS);
+  }
+
+  /** The settings of a client. For one thread at a time. */
+  public static final class Builder {
+    private final List<String> seeds;
+    private @Nullable ChannelCredentials tls;
+    private boolean isPlaintext;
+    private Duration timeout = Duration.ofSeconds(30);
+    private Duration attemptTimeout = Duration.ofSeconds(10);
+    private int maxRequests = 8192;
+
+    private Builder(List<String> seeds) {
+      this.seeds = seeds;
+    }
+
+    /** Uses mutual TLS. A server's certificate must name the host of its address. */
+    public Builder tls(KeyManager keys, TrustManager servers) {
+      tls =
+          TlsChannelCredentials.newBuilder()
+              .keyManager(Objects.requireNonNull(keys, "keys"))
+              .trustManager(Objects.requireNonNull(servers, "servers"))
+              .build();
+      return this;
+    }
+
+    /** The same with initialized factories, such as those of a Spring SSL bundle. */
+    public Builder tls(KeyManagerFactory keys, TrustManagerFactory servers) {
+      return tls(keys.getKeyManagers()[0], servers.getTrustManagers()[0]);
+    }
+
+    /** Allows addresses beyond loopback without TLS. */
+    public Builder plaintext() {
+      isPlaintext = true;
+      return this;
+    }
+
+    /**
+     * The time for a call with all its retries; 1 ms to 1 day, by default 30 s. It is checked every
+     * 100 ms.
+     */
+    public Builder timeout(Duration time) {
+      timeout = checked("timeout", time);
+      return this;
+    }
+
+    /**
+     * How long a host may take to connect or respond before the client uses another; 1 ms to 1 day,
+     * by default 10 s. Keep it above the servers' {@code requestTimeout}.
+     */
+    public Builder attemptTimeout(Duration time) {
+      attemptTimeout = checked("attemptTimeout", time);
+      return this;
+    }
+
+    /**
+     * Calls in flight; at least 1, by default 8,192. Further ones are refused with {@code
+     * OVERLOADED}.
+     */
+    public Builder maxRequests(int count) {
+      maxRequests = Wire.inRange("maxRequests", count, Integer.MAX_VALUE);
+      return this;
+    }
+
+    private static Duration checked(String name, Duration time) {
+      if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(1)) > 0) {
+        throw new IllegalArgumentException(name + " must be 1 ms to 1 day, but is " + time);
+      }
+      return time;
+    }
+
+    /**
+     * Returns the client, which connects at its first call.
+     *
+     * @throws IllegalArgumentException if an address is malformed, or beyond loopback with neither
+     *     TLS nor {@link #plaintext}
+     */
+    public <C, R, Q, A> RemoteClient<C, R, Q, A> build(Protocol<C, R, Q, A> protocol) {
+      return new RemoteClient<>(this, protocol);
+    }
+  }
+}

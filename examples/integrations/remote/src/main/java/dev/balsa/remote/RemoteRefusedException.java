@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.shard.ShardException;
+import org.jspecify.annotations.NullMarked;
+
+/** No attempt of a remote call was or will be applied, so it is safe to make the call again. */
+@NullMarked
+public final class RemoteRefusedException extends RaftException {
+  private static final long serialVersionUID = 1;
+
+  private final String reason;
+  final String detail;
+
+  RemoteRefusedException(String reason, String detail) {
+    super(reason + ": " + detail);
+    this.reason = reason;
+    this.detail = detail;
+  }
+
+  /**
+   * The name of a reason of {@link Refusal}, {@link RejectedException} or {@link ShardException};
+   * or {@code UNREACHABLE}, {@code PERMISSION_DENIED} or {@code QUERY_FAILED}. A newer server may
+   * send others.
+   */
+  public String reason() {
+    return reason;
+  }
+}

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.StateMachine;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.ServerCredentials;
+import io.grpc.TlsServerCredentials;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves commands, queries and administration over gRPC, as {@code balsa_remote.proto} in this jar
+ * describes. Run one on each host, and state its address as the host's client address, by which
+ * clients find it.
+ *
+ * <p><b>Threads.</b> Safe for any thread. It has one daemon thread per two processors, at most 8.
+ */
+@NullMarked
+public final class RemoteServer implements AutoCloseable {
+  private static final Duration DRAIN = Duration.ofSeconds(5);
+  private static final int MAX_CALLS_PER_CONNECTION = 128;
+
+  private final Server server;
+  private final EventLoopGroup loops;
+  private final InFlight inFlight;
+  private final String host;
+  private final int port;
+
+  private RemoteServer(Server server, EventLoopGroup loops, InFlight inFlight, String host) {
+    this.server = server;
+    this.loops = loops;
+    this.inFlight = inFlight;
+    this.host = host;
+    this.port = server.getPort();
+  }
+
+  /** Begins to set up a server for one group, whose state machine is {@code machine}. */
+  public static <C, R, Q, A, M extends StateMachine<Applied<R>>> Builder of(
+      Protocol<C, R, Q, A> protocol,
+      RaftNode<Applied<R>> node,
+      M machine,
+      QueryHandler<M, Q, A> queries) {
+    LocalGroups groups = new LocalGroups(node, null, null);
+    CompletableFuture<Shards.Replica<R, M>> replica =
+        CompletableFuture.completedFuture(new Shards.Replica<>(node, machine));
+    return new Builder(
+        groups,
+        new TypedCalls<C, R, Q, A, M>(
+            protocol,
+            groups,
+            shard -> {
+              groups.node(shard); // refuses any other group
+              return replica;
+            },
+            queries));
+  }
+
+  /** Begins to set up a server for the shards of a host. */
+  public static <C, R, Q, A, M extends StateMachine<Applied<R>>> Builder of(
+      Protocol<C, R, Q, A> protocol,
+      RaftHost host,
+      Shards<C, R, M> shards,
+      QueryHandler<M, Q, A> queries) {
+    LocalGroups groups = new LocalGroups(shards.catalog(), host, shards);
+    return new Builder(
+        groups, new TypedCalls<C, R, Q, A, M>(protocol, groups, shards::replica, queries));
+  }
+
+  /**
+   * Begins to set up a server without commands and queries. The state machine need not be typed.
+   */
+  public static Builder forAdministration(RaftNode<?> node) {
+    return new Builder(new LocalGroups(node, null, null), null);
+  }
+
+  /** The same for the shards of a host. */
+  public static Builder forAdministration(RaftHost host, Shards<?, ?, ?> shards) {
+    return new Builder(new LocalGroups(shards.catalog(), host, shards), null);
+  }
+
+  /** The address that it is bound to, as {@code host:port}. */
+  public String address() {
+    return NetUtil.toSocketAddressString(host, port);
+  }
+
+  /** The port that it is bound to. */
+  public int port() {
+    return port;
+  }
+
+  /**
+   * Refuses new requests, waits up to 5 s for those in flight, and closes the port. Call it before
+   * closing the host, and not from a callback.
+   */
+  @Override
+  public void close() {
+    server.shutdown();
+    try {
+      inFlight.drain(DRAIN);
+      // Pipelines never end by themselves; this lets their last responses out.
+      server.awaitTermination(100, TimeUnit.MILLISECONDS);
+      server.shutdownNow().awaitTermination(DRAIN.toSeconds(), TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
+    }
+    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(DRAIN.toMillis());
+  }
+
+  /** The settings of a server. For one thread at a time. */
+  public static final class Builder {
+    private final LocalGroups groups;
+    private final @Nullable TypedCalls<?, ?, ?, ?, ?> calls;
+    private String bind = "127.0.0.1:0";
+    private @Nullable ServerCredentials tls;
+    private boolean isPlaintext;
+    private Authorizer authorizer = Authorizer.NO_ADMINS;
+    private int maxMessageBytes = 4 << 20;
+    private int maxConnections = 1024;
+    private int maxRequests = 8192;
+
+    private Builder(LocalGroups groups, @Nullable TypedCalls<?, ?, ?, ?, ?> calls) {
+      this.groups = groups;
+      this.calls = calls;
+    }
+
+    /**
+     * Where to listen, as {@code host:port}; by default a free port on 127.0.0.1. Beyond loopback
+     * it needs TLS or {@link #plaintext}.
+     */
+    public Builder bind(String address) {
+      Wire.address(address);
+      bind = address;
+      return this;
+    }
+
+    /**
+     * Uses mutual TLS. The transport's {@code Certificates} provides both managers from PEM files.
+     *
+     * @param clients trusts the clients' CA. The members must not trust that CA, or a client could
+     *     act as one
+     */
+    public Builder tls(KeyManager keys, TrustManager clients) {
+      // With null, the JVM would trust its public CAs.
+      Objects.requireNonNull(clients, "the trust manager is null");
+      tls =
+          TlsServerCredentials.newBuilder()
+              .keyManager(Objects.requireNonNull(keys, "keys"))
+              .trustManager(clients)
+              .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
+              .build();
+      return this;
+    }
+
+    /** The same with initialized factories, such as those of a Spring SSL bundle. */
+    public Builder tls(KeyManagerFactory keys, TrustManagerFactory clients) {
+      return tls(keys.getKeyManagers()[0], clients.getTrustManagers()[0]);
+    }
+
+    /** Allows any address without TLS. Anyone who reaches the port is then a client. */
+    public Builder plaintext() {
+      isPlaintext = true;
+      return this;
+    }
+
+    /** What clients may do; by default {@link Authorizer#NO_ADMINS}. */
+    public Builder authorizer(Authorizer authorizer) {
+      this.authorizer = Objects.requireNonNull(authorizer, "authorizer");
+      return this;
+    }
+
+    /** The size of an encoded command, query or result; 1 byte to 32 MiB, by default 4 MiB. */
+    public Builder maxMessageBytes(int bytes) {
+      maxMessageBytes = Wire.inRange("maxMessageBytes", bytes, Wire.MAX_MESSAGE_BYTES);
+      return this;
+    }
+
+    /** Open connections; at least 1, by default 1,024. Further ones are closed at once. */
+    public Builder maxConnections(int count) {
+      maxConnections = Wire.inRange("maxConnections", count, Integer.MAX_VALUE);
+      return this;
+    }
+
+    /**
+     * Commands and queries in flight, of all clients; at least 1, by default 8,192. Beyond that, or
+     * 64 MiB, they are refused with {@code OVERLOADED}.
+     */
+    public Builder maxRequests(int count) {
+      maxRequests = Wire.inRange("maxRequests", count, Integer.MAX_VALUE);
+      return this;
+    }
+
+    /**
+     * Opens the port.
+     *
+     * @throws IllegalArgumentException if both TLS and plaintext are set, or neither is beyond
+     *     loopback
+     * @throws IOException if the address cannot be bound
+     */
+    public RemoteServer start() throws IOException {
+      InetSocketAddress given = Wire.address(bind);
+      InetAddress ip = InetAddress.getByName(given.getHostString());
+      Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
+      NettyServerBuilder server =
+          NettyServerBuilder.forAddress(
+              new InetSocketAddress(ip, given.getPort()),
+              tls != null ? tls : InsecureServerCredentials.create());
+      EventLoopGroup loops =
+          Wire.loops(
+              "balsa-remote-server",
+              Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
+      Access access = new Access(authorizer);
+      InFlight inFlight = new InFlight(maxRequests);
+      server
+          .bossEventLoopGroup(loops)
+          .workerEventLoopGroup(loops)
+          .channelFactory(() -> new LimitedListener(maxConnections))
+          .directExecutor()
+          .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES)
+          .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+          .flowControlWindow(4 << 20)
+          // These free the places of silent and dead connections.
+          .handshakeTimeout(10, TimeUnit.SECONDS)
+          .keepAliveTime(1, TimeUnit.MINUTES)
+          .permitKeepAliveTime(10, TimeUnit.SECONDS)
+          .intercept(access)
+          .addService(new AdminService(groups, access, loops));
+      if (calls != null) {
+        server.addService(new DataService(calls, access, inFlight, maxMessageBytes, loops));
+      }
+      try {
+        return new RemoteServer(server.build().start(), loops, inFlight, given.getHostString());
+      } catch (IOException | RuntimeException e) {
+        var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        throw new IOException(
+            "cannot serve clients on "
+                + bind
+                + " ("
+                + Objects.requireNonNullElse(e.getCause(), e)
+                + "); choose a free port on an address of this machine",
+            e);
+      }
+    }
+  }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's calls to one shard: their session, sequence numbers and retries. It belongs to the
+ * client's loop.
+ */
+@NullMarked
+final class ShardCalls {
+  /** The default {@code maxUnacknowledged} of a session. Further commands wait here. */
+  private static final int WINDOW = 1024;
+
+  private static final long MAX_PAUSE_MILLIS = 500;
+
+  private final long shard;
+  private final Hosts hosts;
+  private final ShardRoute route;
+
+  /** Oldest first. */
+  private final Set<PendingCall> calls = new LinkedHashSet<>();
+
+  /** The commands that have no sequence number yet. */
+  private final Set<PendingCall> waiting = new LinkedHashSet<>();
+
+  /** The sequence numbers of the current session that may still be repeated. */
+  private final NavigableSet<Long> unacknowledged = new TreeSet<>();
+
+  private long session;
+  private long lastSequence;
+  private boolean isOpening;
+  private @Nullable Failure lastFailure;
+
+  ShardCalls(long shard, Hosts hosts) {
+    this.shard = shard;
+    this.hosts = hosts;
+    this.route = new ShardRoute(hosts);
+  }
+
+  void start(PendingCall call) {
+    calls.add(call);
+    if (call.request.hasCommand()) {
+      waiting.add(call);
+      sendWaiting();
+    } else {
+      send(call);
+    }
+  }
+
+  private void sendWaiting() {
+    if (session == 0 && !isOpening && !waiting.isEmpty()) {
+      isOpening = true;
+      start(
+          new PendingCall(
+              Request.newBuilder().setShard(shard).setOpenSession(Empty.getDefaultInstance())));
+    }
+    while (session != 0
+        && !waiting.isEmpty()
+        && (unacknowledged.isEmpty() || lastSequence + 1 - unacknowledged.first() < WINDOW)) {
+      PendingCall call = waiting.iterator().next();
+      waiting.remove(call);
+      unacknowledged.add(++lastSequence);
+      call.request.setSession(session).setSequence(lastSequence);
+      send(call);
+    }
+  }
+
+  private boolean isInSession(PendingCall call) {
+    return session != 0 && call.request.getSession() == session;
+  }
+
+  private void send(PendingCall call) {
+    if (call.result.isDone()) {
+      return;
+    }
+    if (isInSession(call)) {
+      call.request.setAcknowledged(unacknowledged.first() - 1);
+    }
+    String address = route.current();
+    hosts.connect(address).send(call, response -> onResponse(call, address, response));
+  }
+
+  private void onResponse(PendingCall call, String address, Response response) {
+    call.isSent = false;
+    if (response.getFailure().getRetryable()) {
+      route.onFailure(address, response.getFailure());
+    }
+    if (call.result.isDone()) {
+      return;
+    }
+    if (response.hasFailure()) {
+      onFailure(call, response.getFailure());
+    } else {
+      lastFailure = null;
+      route.onSuccess(response.getLeader());
+      if (call.request.hasOpenSession()) {
+        session = response.getSession();
+      }
+      end(call, response);
+    }
+    sendWaiting();
+  }
+
+  private void onFailure(PendingCall call, Failure failure) {
+    call.maybeApplied |= failure.getOutcome() != Failure.Outcome.REFUSED;
+    boolean hasExpired = failure.getReason().equals("SESSION_EXPIRED");
+    if (isInSession(call) && (hasExpired || failure.getReason().equals("DELETED"))) {
+      session = 0;
+      lastSequence = 0;
+      unacknowledged.clear();
+    }
+    // A new session would not recognize a command that the old one has applied.
+    if (hasExpired && !call.maybeApplied) {
+      call.request.clearSession();
+      waiting.add(call);
+    } else if (failure.getRetryable()) {
+      lastFailure = failure;
+      long pause = Math.min(MAX_PAUSE_MILLIS, 5L << Math.min(call.retries++, 10));
+      var unused = hosts.loop.schedule(() -> send(call), pause, TimeUnit.MILLISECONDS);
+    } else {
+      end(call, call.failed(failure));
+      if (call.request.hasOpenSession()) {
+        List.copyOf(waiting).forEach(command -> end(command, command.failed(failure)));
+      }
+    }
+  }
+
+  private void end(PendingCall call, Response response) {
+    calls.remove(call);
+    waiting.remove(call);
+    if (call.request.hasOpenSession()) {
+      isOpening = false;
+    } else if (isInSession(call)) {
+      unacknowledged.remove(call.request.getSequence());
+    }
+    call.result.complete(response);
+  }
+
+  /** Ends the calls whose time is over. */
+  void expire(Duration timeout) {
+    while (!calls.isEmpty()) {
+      PendingCall oldest = calls.iterator().next();
+      if (System.nanoTime() - oldest.startNanos < timeout.toNanos()) {
+        break;
+      }
+      Failure last =
+          lastFailure != null
+              ? lastFailure
+              : Failures.refused("TIMED_OUT", "no response from " + route.current());
+      end(
+          oldest,
+          oldest.failed(
+              last.toBuilder()
+                  .setDetail(
+                      last.getDetail() + " (gave up after timeout=" + timeout.toMillis() + " ms)")
+                  .build()));
+    }
+    sendWaiting();
+  }
+
+  boolean isUnused() {
+    return calls.isEmpty() && session == 0;
+  }
+
+  void abort() {
+    Failure closed = Failures.refused("STOPPED", "the client is closed");
+    List.copyOf(calls).forEach(call -> end(call, call.failed(closed)));
+  }
+
+  /** Ends all calls, then the session. */
+  CompletableFuture<?> close() {
+    abort();
+    if (session == 0) {
+      return CompletableFuture.completedFuture(true);
+    }
+    PendingCall call =
+        new PendingCall(Request.newBuilder().setShard(shard).setCloseSession(session));
+    start(call);
+    return call.result;
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SessionLimits;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.remote.TestCluster.Total;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RemoteClientTest extends RemoteFixture {
+  @Test
+  void commandsAndQueriesOfOneGroup() throws Exception {
+    var node = single(server -> server).node;
+    Total machine = cluster.host(1).machine;
+    String address = FreePorts.address();
+    var protocol = Protocol.of(Long.class, Long.class, String.class, Long.class);
+    RemoteServer server =
+        RemoteServer.of(protocol, node, machine, Total::answer).bind(address).start();
+    closing(server);
+
+    var client = RemoteClient.builder(address).build(protocol);
+    Indexed<Long> sum = client.propose(5L).get();
+    long total = client.query("total").get();
+    closing(client);
+
+    assertThat(sum.result()).isEqualTo(total).isEqualTo(5);
+    assertThat(client.queryAtLeast(0, sum.index(), "total").get()).isEqualTo(5);
+    assertThat(client.query("nothing").get()).isNull();
+    assertRefused(client.query("a\nb"), "QUERY_FAILED", "no query a?b");
+    assertRefused(client.queryAtLeast(0, -1, "total"), "at least 0");
+    assertRefused(client.propose(9, 1L), "UNKNOWN_SHARD");
+    assertRefused(client.propose(null), "INVALID_COMMAND");
+    client.close();
+    assertRefused(client.propose(1L), "STOPPED");
+  }
+
+  @Test
+  void eachCommandRunsOnceWhileItsShardMovesAndTheOnlySeedStops() throws Exception {
+    var shards = cluster.start(directory, 3, true, server -> server).host(3).shards;
+    shards.create(7, Set.of(2L)).get();
+    var client = client(cluster.host(1).address);
+    List<Long> sums = new ArrayList<>();
+    loadDuring(client, 7, CompletableFuture.completedFuture(0), sums);
+    loadDuring(client, 7, shards.move(7, 2, 3), sums);
+    assertRefused(client.propose(8, 1L), "UNKNOWN_SHARD");
+    shards.create(8, Set.of(2L)).get();
+    cluster.host(1).server.close();
+    loadDuring(client, 7, shards.move(7, 3, 2), sums);
+    assertThat(client.propose(8, 1L).get().result()).isEqualTo(1);
+    shards.delete(7).get();
+    assertRefused(client.query(7, "total"), "DELETED");
+  }
+
+  @Test
+  void eachCommandRunsOnceWhileTheLeaderStops() throws Exception {
+    cluster.start(directory, 3, false, server -> server);
+    var leader = cluster.host(Math.max(1, cluster.host(1).node.status().leader()));
+    var client = client(leader.address);
+    List<Long> sums = new ArrayList<>(List.of(client.propose(1L).get().result()));
+    loadDuring(client, 0, CompletableFuture.runAsync(leader::stop), sums);
+  }
+
+  /** Each round has more commands than a session's window. */
+  private static void loadDuring(
+      RemoteClient<Long, Long, String, Long> client, long shard, Future<?> event, List<Long> sums)
+      throws Exception {
+    do {
+      for (var call : Stream.generate(() -> client.propose(shard, 1L)).limit(1500).toList()) {
+        sums.add(call.get().result());
+      }
+    } while (!event.isDone());
+    event.get();
+    assertThat(new HashSet<>(sums).size()).isEqualTo(sums.size());
+    assertThat(client.query(shard, "total").get()).isEqualTo(sums.size());
+  }
+
+  /** The second of two commands is applied, and its response is lost. */
+  private Future<Indexed<Long>> loseResponse(
+      RemoteClient<Long, Long, String, Long> client, Relay relay) throws Exception {
+    client.propose(1L).get();
+    relay.dropsResponses = true;
+    var call = client.propose(1L);
+    TestCluster.await(() -> cluster.host(1).machine.total == 2);
+    return call;
+  }
+
+  @Test
+  void retryAfterASilentHostReturnsTheFirstResult() throws Exception {
+    Relay relay = closing(new Relay(single(server -> server).server.port()));
+    var client =
+        client(
+            RemoteClient.builder(relay.address(), cluster.host(1).address)
+                .attemptTimeout(Duration.ofSeconds(1)));
+    assertThat(loseResponse(client, relay).get().result()).isEqualTo(2);
+    assertThat(client.query("total").get()).isEqualTo(2);
+  }
+
+  @Test
+  void expiredSessionIsReplacedOnlyForCommandsThatCannotHaveRun() throws Exception {
+    var host = single(server -> server);
+    Relay relay = closing(new Relay(host.server.port()));
+    var client =
+        client(RemoteClient.builder(relay.address()).attemptTimeout(Duration.ofMinutes(1)));
+    var call = loseResponse(client, relay);
+    closeSessions(host);
+    relay.cut();
+    assertUnknown(call, "SESSION_EXPIRED");
+    assertThat(client.propose(1L).get().result()).isEqualTo(3);
+    closeSessions(host);
+    assertThat(client.propose(1L).get().result()).isEqualTo(4);
+  }
+
+  private static void closeSessions(TestCluster.Host host) throws Exception {
+    var local = TypedClient.of(Codec.LONG, host.node);
+    for (long id = local.openSession().get().id(); id > 0; id--) {
+      local.closeSession(id).get();
+    }
+  }
+
+  @Test
+  void closeLeavesASentCommandUnknownAndFreesTheSession() throws Exception {
+    var host = single(server -> server);
+    TypedClient.of(Codec.LONG, host.node)
+        .changeLimits(SessionLimits.DEFAULT.withMaxSessions(1))
+        .get();
+    Relay relay = closing(new Relay(host.server.port()));
+    var client = client(RemoteClient.builder(relay.address()).maxRequests(1));
+    var call = loseResponse(client, relay);
+    assertRefused(client.propose(1L), "OVERLOADED", "maxRequests=1");
+    client.close();
+    assertUnknown(call, "STOPPED");
+    assertThat(client(host.address).propose(1L).get().result()).isEqualTo(3);
+  }
+
+  @Test
+  void commandThatTimedOutUnsentNeverRuns() throws Exception {
+    var host = single(server -> server);
+    host.server.close();
+    var client = client(RemoteClient.builder(host.address).timeout(Duration.ofMillis(500)));
+    assertRefused(client.propose(1L), host.address, "timeout=500 ms");
+    closing(host.builder().bind(host.address).start());
+    TestCluster.await(() -> client.propose(0L).handle((sum, failure) -> failure == null).join());
+    assertThat(host.machine.total).isZero();
+  }
+
+  @Test
+  void waitingInACallbackFailsInsteadOfDeadlocking() throws Exception {
+    var host = single(server -> server);
+    var gate = new CompletableFuture<Boolean>();
+    host.machine.onApply = gate::join;
+    var client = client(host.address);
+    var nested = client.propose(1L).thenApply(sum -> client.query("total").join());
+    gate.complete(true);
+    TestCluster.await(nested::isDone);
+    assertThatThrownBy(nested::get).hasMessageContaining("would deadlock");
+  }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.proto.Request;
+import io.grpc.ChannelCredentials;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.concurrent.Future;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Closes what a test has opened. */
+@Timeout(120)
+abstract class RemoteFixture {
+  @TempDir Path directory;
+  final TestCluster cluster = new TestCluster();
+  private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
+
+  TestCluster.Host single(UnaryOperator<RemoteServer.Builder> settings) throws Exception {
+    return cluster.start(directory, 1, false, settings).host(1);
+  }
+
+  <T extends AutoCloseable> T closing(T resource) {
+    opened.push(resource);
+    return resource;
+  }
+
+  RemoteClient<Long, Long, String, Long> client(RemoteClient.Builder builder) {
+    return closing(builder.build(TestCluster.PROTOCOL));
+  }
+
+  RemoteClient<Long, Long, String, Long> client(String address) {
+    return client(RemoteClient.builder(address));
+  }
+
+  ManagedChannel channel(RemoteServer server, ChannelCredentials credentials) {
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(server.address(), credentials).proxyDetector(any -> null).build();
+    opened.push(channel::shutdownNow);
+    return channel;
+  }
+
+  ManagedChannel channel(RemoteServer server) {
+    return channel(server, InsecureChannelCredentials.create());
+  }
+
+  static Request.Builder add(long amount) {
+    return Request.newBuilder().setCommand(ByteString.copyFrom(Codec.LONG.encode(amount)));
+  }
+
+  static void assertRefused(Future<?> call, String... text) {
+    assertThatThrownBy(call::get)
+        .cause()
+        .isInstanceOf(RemoteRefusedException.class)
+        .hasMessageContainingAll(text);
+  }
+
+  static void assertUnknown(Future<?> call, String text) {
+    assertThatThrownBy(call::get)
+        .cause()
+        .isInstanceOf(OutcomeUnknownException.class)
+        .hasMessageContaining(text);
+  }
+
+  static void assertOnWire(Runnable call, String outcome, String text) {
+    assertThatThrownBy(call::run)
+        .hasMessageContaining(text)
+        .extracting(
+            e ->
+                Status.trailersFromThrowable(e)
+                    .get(Metadata.Key.of("balsa-outcome", Metadata.ASCII_STRING_MARSHALLER)))
+        .isEqualTo(outcome);
+  }
+
+  @AfterEach
+  void closeAll() throws Exception {
+    for (AutoCloseable resource : opened) {
+      resource.close();
+    }
+    cluster.close();
+  }
+}

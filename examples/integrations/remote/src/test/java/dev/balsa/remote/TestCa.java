@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.netty.tls.Certificates;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** A certificate authority whose certificates name 127.0.0.1. */
+public final class TestCa {
+  public final Path file;
+  final X509Bundle root;
+
+  public TestCa(Path directory) throws Exception {
+    // All have the same name, so that a client also presents a certificate of the wrong one.
+    root =
+        new CertificateBuilder()
+            .ecp256()
+            .subject("CN=ca")
+            .setIsCertificateAuthority(true)
+            .buildSelfSigned();
+    file =
+        Files.writeString(Files.createTempFile(directory, "ca", ".pem"), root.getCertificatePEM());
+  }
+
+  X509Bundle issue(String subject) throws Exception {
+    return new CertificateBuilder()
+        .ecp256()
+        .subject(subject)
+        .addSanIpAddress("127.0.0.1")
+        .buildIssuedBy(root);
+  }
+
+  /** One file with a new key and its certificate. */
+  public Path pem(String subject) throws Exception {
+    X509Bundle issued = issue(subject);
+    return Files.writeString(
+        Files.createTempFile(file.getParent(), "key", ".pem"),
+        issued.getPrivateKeyPEM() + issued.getCertificatePEM());
+  }
+
+  public Certificates certificates(String subject, TestCa trusted) throws Exception {
+    Path pem = pem(subject);
+    return Certificates.of(pem, pem, trusted.file);
+  }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+
+/** Hosts on real sockets and disks that keep a total, in one group or in shards. */
+public final class TestCluster implements AutoCloseable {
+  public static final Protocol<Long, Long, String, Long> PROTOCOL =
+      new Protocol<>(Codec.LONG, Codec.LONG, Codec.STRING, Codec.LONG);
+
+  public static final class Total extends TypedStateMachine<Long, Long, Long> implements Versioned {
+    public volatile long total;
+    volatile Runnable onApply = () -> {};
+
+    Total() {
+      super(Codec.LONG, Codec.LONG, Codec.LONG);
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      long sum = total + amount;
+      total = sum;
+      onApply.run();
+      return sum;
+    }
+
+    Long answer(String query) {
+      return switch (query) {
+        case "total" -> Long.valueOf(total);
+        case "nothing" -> null;
+        default -> throw new IllegalArgumentException("no query " + query);
+      };
+    }
+
+    @Override
+    protected Long state() {
+      return total;
+    }
+
+    @Override
+    protected void restoreState(Long state) {
+      total = state;
+    }
+
+    @Override
+    public int supportedVersion() {
+      return 2;
+    }
+  }
+
+  public static final class Host {
+    public final String peerAddress = FreePorts.address();
+    public final String address = FreePorts.address();
+    public final Total machine = new Total();
+    public RaftNode<Applied<Long>> node;
+    public Shards<Long, Long, Total> shards;
+    RaftHost host;
+    RemoteServer server;
+
+    Host() throws IOException {}
+
+    RemoteServer.Builder builder() {
+      return shards == null
+          ? RemoteServer.of(PROTOCOL, node, machine, Total::answer)
+          : RemoteServer.of(PROTOCOL, host, shards, Total::answer);
+    }
+
+    public void stop() {
+      if (host != null) {
+        host.close();
+      }
+      if (server != null) {
+        server.close();
+      }
+    }
+  }
+
+  private final List<Host> hosts = new ArrayList<>();
+  private Path directory;
+  private boolean isSharded;
+  private UnaryOperator<RemoteServer.Builder> settings;
+
+  public TestCluster start(
+      Path directory, int count, boolean isSharded, UnaryOperator<RemoteServer.Builder> settings)
+      throws Exception {
+    this.directory = directory;
+    this.isSharded = isSharded;
+    this.settings = settings;
+    Members members = Members.none();
+    for (int id = 1; id <= count; id++) {
+      hosts.add(new Host());
+      members = members.and(id, host(id).peerAddress, "").withClientAddress(id, host(id).address);
+    }
+    for (int id = 1; id <= count; id++) {
+      launch(id, members);
+    }
+    for (Host host : hosts) {
+      RaftNode<?> main = isSharded ? host.shards.catalog() : host.node;
+      await(
+          () ->
+              main.status().leader() != 0
+                  && main.status().membership().isBound()
+                  && main.status().membership().featureLevel() >= 2);
+    }
+    return this;
+  }
+
+  /** Starts a host with the next id, which waits to be added. */
+  public Host join() throws IOException {
+    hosts.add(new Host());
+    return launch(hosts.size(), null);
+  }
+
+  private Host launch(int id, Members founders) throws IOException {
+    Host it = host(id);
+    var builder =
+        RaftHost.builder()
+            .self(id)
+            .storage(Wal.in(WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20)))
+            .transport(NettyTransport.builder().bind(it.peerAddress).build());
+    it.host =
+        (founders == null ? builder.join(host(1).peerAddress) : builder.bootstrap(founders))
+            .start();
+    if (isSharded) {
+      it.shards =
+          Shards.on(it.host, Codec.LONG, shard -> new Total())
+              .supportedVersion(2)
+              .clientAddress(it.address)
+              .start();
+    } else {
+      it.node = it.host.group(1, it.machine);
+    }
+    it.server = settings.apply(it.builder().bind(it.address)).start();
+    return it;
+  }
+
+  public Host host(long id) {
+    return hosts.get((int) id - 1);
+  }
+
+  /** The test's own timeout ends the wait. */
+  public static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      Thread.sleep(10);
+    }
+  }
+
+  @Override
+  public void close() {
+    hosts.stream().filter(it -> it.host != null).forEach(it -> it.host.shutdown());
+    hosts.forEach(Host::stop);
+  }
+}
