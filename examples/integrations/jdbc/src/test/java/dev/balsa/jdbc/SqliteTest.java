@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class SqliteTest extends JdbcContract {
+  SqliteTest() {
+    super(SqlDatabase.sqlite(), "state.sqlite-wal");
+  }
+
+  @Test
+  void returningChangesAllRowsEvenIfOnlyOneIsRead() throws Exception {
+    try (var machine = open("a", "CREATE TABLE t (id BIGINT)", "INSERT INTO t VALUES (1), (1)")) {
+      assertThat(machine.queryFirst("UPDATE t SET id = ? RETURNING id", row -> row.getLong(1), 2))
+          .contains(2L);
+      machine.commit(1);
+      assertThat(machine.describeState()).isEqualTo("t|2\nt|2");
+    }
+  }
+
+  @Test
+  void aFailedFlushIsFinal() throws Exception {
+    try (var machine = open("a")) {
+      Path wal = root.resolve("a/state.sqlite-wal");
+      Path away = Files.move(wal, root.resolve("away"));
+      assertThat(machine.flush()).isCompletedExceptionally();
+      Files.move(away, wal);
+      assertThat(machine.flush()).isCompletedExceptionally();
+    }
+  }
+
+  @Test
+  void aFailedBackupIsReported() throws Exception {
+    try (var machine = open("a")) {
+      var checkpoint = machine.checkpoint(root.resolve("files"));
+      Files.writeString(root.resolve("files/state.sqlite"), "no database".repeat(1_000));
+      assertThatThrownBy(checkpoint::write).hasMessageContaining("cannot write");
+      checkpoint.release();
+    }
+  }
+}

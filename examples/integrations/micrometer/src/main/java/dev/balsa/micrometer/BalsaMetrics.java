@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.micrometer;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.HostMetrics;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.wal.Wal;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Registers a host's metrics with Micrometer, under the prefix {@code balsa}. Close it with the
+ * host: until then its meters hide those of a successor with the same tags.
+ *
+ * <p><b>Threads.</b> Safe for any thread. With meters per group or peer, one daemon thread adds and
+ * removes them once a second. Values are read when the registry asks for them.
+ */
+@NullMarked
+public final class BalsaMetrics implements MeterBinder, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(BalsaMetrics.class);
+
+  private final HostMetrics host;
+  private final @Nullable NettyTransport transport;
+  private final @Nullable Wal wal;
+  private final Tags tags;
+  private final List<Function<MeterSet, TaggedMeters>> taggedKinds = new ArrayList<>();
+  private final List<MeterSet> totals = new ArrayList<>();
+  private final List<TaggedMeters> tagged = new ArrayList<>();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(BalsaMetrics::daemon);
+
+  private BalsaMetrics(Builder builder) {
+    host = builder.host;
+    transport = builder.transport;
+    wal = builder.wal;
+    tags = builder.tags;
+    if (builder.perGroup) {
+      taggedKinds.add(builder.groups);
+    }
+    if (builder.perPeer) {
+      NettyTransport peers = builder.transport;
+      if (peers == null) {
+        throw new IllegalStateException("perPeer(true) needs the transport; call transport(...)");
+      }
+      taggedKinds.add(parent -> new PeerMeters(parent, peers));
+    }
+  }
+
+  /** For a host and all its groups. */
+  public static Builder of(RaftHost host) {
+    return new Builder(
+        host.metrics(), parent -> new GroupMeters(parent, host::runningGroups, host::find));
+  }
+
+  /** For a node that has its host to itself. */
+  public static Builder of(RaftNode<?> node) {
+    return new Builder(
+        node.metrics(),
+        parent -> new GroupMeters(parent, () -> Set.of(node.group()), id -> Optional.of(node)));
+  }
+
+  /**
+   * Registers the meters. It may be called for several registries.
+   *
+   * @throws IllegalStateException after {@link #close}
+   */
+  @Override
+  public synchronized void bindTo(MeterRegistry registry) {
+    if (timer.isShutdown()) {
+      throw new IllegalStateException("this BalsaMetrics is closed; build a new one");
+    }
+    MeterSet meters = new MeterSet(registry, tags);
+    totals.add(meters);
+    host.visit(meters);
+    if (transport != null) {
+      transport.visitMetrics(meters);
+    }
+    if (wal != null) {
+      register(meters, wal);
+    }
+    if (tagged.isEmpty() && !taggedKinds.isEmpty()) {
+      var unused = timer.scheduleWithFixedDelay(this::refresh, 1, 1, TimeUnit.SECONDS);
+    }
+    taggedKinds.forEach(kind -> tagged.add(kind.apply(meters)));
+    refresh();
+  }
+
+  /** Without isStorageLow, which updates a cache that belongs to the log's writer. */
+  private static void register(MeterSet meters, Wal wal) {
+    meters.gauge("wal_segments", "Segment files, excluding spares", wal::segmentCount);
+    meters.gauge("wal_trimmed_bytes", "Torn write removed at startup", wal::trimmedBytes);
+    meters.gauge("wal_storage_full", "1 if the disk is full", () -> wal.isStorageFull() ? 1 : 0);
+    meters.gauge(
+        "wal_repair_pending",
+        "1 if a corrupt segment is yet to be set aside",
+        () -> wal.hasRepairWork() ? 1 : 0);
+  }
+
+  private synchronized void refresh() {
+    try {
+      tagged.forEach(TaggedMeters::refresh);
+    } catch (RuntimeException e) {
+      // An exception would cancel the timer silently.
+      LOG.warn("cannot register the meters of a group or peer", e);
+    }
+  }
+
+  /** Removes the meters from all registries and stops the thread. The host goes on. */
+  @Override
+  public synchronized void close() {
+    timer.shutdown();
+    tagged.forEach(meters -> meters.retain(Set.of()));
+    tagged.clear();
+    totals.forEach(MeterSet::remove);
+    totals.clear();
+  }
+
+  private static Thread daemon(Runnable task) {
+    Thread thread = new Thread(task, "balsa-metrics");
+    thread.setDaemon(true);
+    return thread;
+  }
+
+  /** Selects the metrics; by default only the host's totals. Not thread-safe. */
+  public static final class Builder {
+    private final HostMetrics host;
+    private final Function<MeterSet, TaggedMeters> groups;
+    private @Nullable NettyTransport transport;
+    private @Nullable Wal wal;
+    private Tags tags = Tags.empty();
+    private boolean perGroup;
+    private boolean perPeer;
+
+    private Builder(HostMetrics host, Function<MeterSet, TaggedMeters> groups) {
+      this.host = host;
+      this.groups = groups;
+    }
+
+    /** Adds the transport's totals. */
+    public Builder transport(NettyTransport transport) {
+      this.transport = Objects.requireNonNull(transport, "transport");
+      return this;
+    }
+
+    /** Adds the gauges of a log that the caller opened. */
+    public Builder wal(Wal wal) {
+      this.wal = Objects.requireNonNull(wal, "wal");
+      return this;
+    }
+
+    /**
+     * Adds the gauges of a log that the host opened.
+     *
+     * @throws IllegalStateException if no host has started on it
+     */
+    public Builder wal(ObservedLog log) {
+      return wal(log.wal());
+    }
+
+    /** Whether each running group gets eight gauges with the tag {@code group}. Default: false. */
+    public Builder perGroup(boolean perGroup) {
+      this.perGroup = perGroup;
+      return this;
+    }
+
+    /** Whether each peer gets eight meters with the tag {@code peer}. Default: false. */
+    public Builder perPeer(boolean perPeer) {
+      this.perPeer = perPeer;
+      return this;
+    }
+
+    /** Tags for every meter. Hosts that share a registry need different ones. Default: none. */
+    public Builder tags(Iterable<Tag> tags) {
+      this.tags = Tags.of(tags);
+      return this;
+    }
+
+    /**
+     * Returns a binder that is not bound yet.
+     *
+     * @throws IllegalStateException with {@link #perPeer} and no {@link #transport}
+     */
+    public BalsaMetrics build() {
+      return new BalsaMetrics(this);
+    }
+  }
+}

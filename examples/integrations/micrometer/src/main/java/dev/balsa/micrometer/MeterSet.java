@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.micrometer;
+
+import dev.balsa.raft.node.HostMetrics;
+import dev.balsa.raft.node.Metric;
+import dev.balsa.raft.node.MetricVisitor;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/** Meters that share their tags and are removed together. Not thread-safe. */
+@NullMarked
+final class MeterSet implements MetricVisitor {
+  private static final String PREFIX = "balsa.";
+
+  private final MeterRegistry registry;
+  private final Tags tags;
+  private final List<Meter> meters = new ArrayList<>();
+
+  MeterSet(MeterRegistry registry, Tags tags) {
+    this.registry = registry;
+    this.tags = tags;
+  }
+
+  /** An empty set with one more tag. */
+  MeterSet tagged(String key, long id) {
+    return new MeterSet(registry, tags.and(key, Long.toUnsignedString(id)));
+  }
+
+  @Override
+  public void counter(Metric metric, LongSupplier value) {
+    counter(metric.name(), metric.description(), value);
+  }
+
+  void counter(String name, String description, LongSupplier value) {
+    // Micrometer holds the object weakly and the function strongly, so the function captures it.
+    meters.add(
+        FunctionCounter.builder(PREFIX + name, value, unused -> (double) value.getAsLong())
+            .tags(tags)
+            .description(description)
+            .register(registry));
+  }
+
+  @Override
+  public void gauge(Metric metric, LongSupplier value) {
+    gauge(metric.name(), metric.description(), value::getAsLong);
+  }
+
+  void gauge(String name, String description, Supplier<Number> value, String... moreTags) {
+    meters.add(
+        Gauge.builder(PREFIX + name, value)
+            .tags(tags.and(moreTags))
+            .description(description)
+            .register(registry));
+  }
+
+  /** Micrometer cannot adopt buckets that are filled elsewhere, so this exports quantiles. */
+  @Override
+  public void histogram(Metric metric, HostMetrics.Histogram values) {
+    for (double quantile : new double[] {0.5, 0.99}) {
+      gauge(
+          metric.name(),
+          metric.description(),
+          () -> values.quantile(quantile),
+          "phi",
+          Double.toString(quantile));
+    }
+    counter(metric.name() + "_observations", "Number of values of " + metric.name(), values::count);
+    counter(metric.name() + "_accumulated", "Sum of the values of " + metric.name(), values::sum);
+  }
+
+  void remove() {
+    meters.forEach(registry::remove);
+    meters.clear();
+  }
+}

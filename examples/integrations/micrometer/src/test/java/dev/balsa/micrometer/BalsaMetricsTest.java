@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class BalsaMetricsTest {
+  private final MeterRegistry registry = new SimpleMeterRegistry();
+  private ObservedLog log;
+  private NettyTransport transport;
+  private RaftHost host;
+
+  private static final class Echo extends TypedStateMachine<Long, Long, Long> {
+    Echo() {
+      super(Codec.LONG, Codec.LONG, Codec.LONG);
+    }
+
+    @Override
+    protected Long apply(Long command, long index) {
+      return command;
+    }
+
+    @Override
+    protected Long state() {
+      return 0L;
+    }
+
+    @Override
+    protected void restoreState(Long state) {}
+  }
+
+  @BeforeEach
+  void start(@TempDir Path path) throws IOException {
+    String address = FreePorts.address();
+    transport = NettyTransport.builder().bind(address).build();
+    WalConfig directory = WalConfig.of(path).withSegmentBytes(1 << 20);
+    RaftHostBuilder builder =
+        RaftHost.builder()
+            .self(1)
+            .transport(transport)
+            .bootstrap(Members.of(Map.of(1L, address)))
+            .options(o -> o.repair(true));
+    log = new ObservedLog(Wal.in(directory));
+    host = builder.storage(log).start();
+  }
+
+  @AfterEach
+  void stop() {
+    host.close();
+  }
+
+  private static long propose(RaftNode<Applied<Long>> node) throws Exception {
+    return TypedClient.of(Codec.LONG, node)
+        .proposeOnce(UUID.randomUUID().toString(), 1L)
+        .get()
+        .index();
+  }
+
+  private static void await(BooleanSupplier condition) throws InterruptedException {
+    while (!condition.getAsBoolean()) {
+      Thread.sleep(10);
+    }
+  }
+
+  private double gauge(String name, String... tags) {
+    Gauge gauge = registry.find("balsa." + name).tags(tags).gauge();
+    return gauge == null ? Double.NaN : gauge.value();
+  }
+
+  @Test
+  void totalsStayLiveWhenOnlyTheRegistryIsKept() throws Exception {
+    var node = host.group(7, new Echo());
+    BalsaMetrics.of(host).transport(transport).wal(log).build().bindTo(registry);
+    System.gc();
+    propose(node);
+    for (String name :
+        List.of("entries_applied", "write_nanos_observations", "write_nanos_accumulated")) {
+      await(() -> registry.get("balsa." + name).functionCounter().count() > 0);
+    }
+    assertThat(gauge("write_nanos", "phi", "0.99")).isPositive();
+    assertThat(gauge("wal_segments")).isPositive();
+    assertThat(gauge("wal_storage_full")).isZero();
+    assertThat(gauge("transport_peers")).isZero();
+    assertThat(registry.getMeters()).noneMatch(meter -> meter.getId().getTag("group") != null);
+  }
+
+  @Test
+  void gaugesFollowGroupsAsTheyStartRestartAndStop() throws Exception {
+    BalsaMetrics metrics =
+        BalsaMetrics.of(host).transport(transport).wal(log).perGroup(true).build();
+    metrics.bindTo(registry);
+    try (metrics) {
+      int totals = registry.getMeters().size();
+      propose(host.group(7, new Echo()));
+      await(() -> registry.getMeters().size() == totals + 8);
+      await(() -> gauge("group_leader", "group", "7") == 1);
+      host.stopGroup(7).get();
+      double index = (double) propose(host.group(7, new Echo()));
+      await(() -> gauge("group_applied_index", "group", "7") >= index);
+      host.forceDeleteGroup(7).get();
+      await(() -> registry.getMeters().size() == totals);
+    }
+  }
+
+  @Test
+  void anAbsentPeerShowsAsLagAndCloseEmptiesEveryRegistry() throws Exception {
+    var node = host.group(7, new Echo());
+    propose(node);
+    MeterRegistry other = new SimpleMeterRegistry();
+    BalsaMetrics metrics =
+        BalsaMetrics.of(node)
+            .transport(transport)
+            .perPeer(true)
+            .perGroup(true)
+            .tags(Tags.of("zone", "a"))
+            .build();
+    try (metrics) {
+      metrics.bindTo(registry);
+      metrics.bindTo(other);
+      node.changeMembership(MembershipChange.none().addLearner(Member.of(2, FreePorts.address())))
+          .get();
+      await(() -> gauge("peer_connected", "peer", "2") == 0);
+      await(() -> gauge("group_replication_lag", "group", "7") > 0);
+      assertThat(other.getMeters())
+          .isNotEmpty()
+          .allMatch(meter -> "a".equals(meter.getId().getTag("zone")));
+    }
+    assertThat(registry.getMeters()).isEmpty();
+    assertThat(other.getMeters()).isEmpty();
+    assertThatThrownBy(() -> metrics.bindTo(registry)).hasMessageContaining("closed");
+  }
+
+  @Test
+  void incompleteSettingsAreNamed() {
+    assertThatThrownBy(() -> BalsaMetrics.of(host).perPeer(true).build())
+        .hasMessageContaining("transport(...)");
+    assertThatThrownBy(() -> BalsaMetrics.of(host).wal(new ObservedLog(log)))
+        .hasMessageContaining("start the host first");
+  }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RaftNodeBuilder;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedDurableStateMachine;
+import dev.balsa.raft.simulator.Call;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Service;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The tests that a durable machine passes on every database. */
+@Timeout(300)
+public abstract class MachineContract<
+    M extends TypedDurableStateMachine<Visit, Long> & VisitQueries> {
+  protected static final Visit ALICE = new Visit("alice", Duration.ofDays(1));
+
+  @TempDir protected Path root;
+
+  protected abstract M machine();
+
+  /** Adds the command to the pending write. */
+  protected abstract void apply(M machine, Visit visit) throws Exception;
+
+  protected abstract void commit(M machine, long index) throws Exception;
+
+  private record Context(long clusterId, long group, MemberId member, Path directory)
+      implements MachineContext {}
+
+  protected MachineContext context(String name) throws IOException {
+    return new Context(1, 1, new MemberId(1, 1), Files.createDirectories(root.resolve(name)));
+  }
+
+  @Test
+  void closeKeepsFlushedBatchesAndDiscardsThePendingOne() throws Exception {
+    MachineContext context = context("it's a ?b=%41#");
+    try (M machine = machine()) {
+      assertThat(machine.open(context)).isZero();
+      apply(machine, ALICE);
+      commit(machine, 5);
+      assertThat(machine.flush()).isCompletedWithValue(5L);
+      apply(machine, ALICE);
+      assertThat(machine.visits("alice")).isEqualTo(2);
+    }
+    try (M machine = machine()) {
+      assertThat(machine.open(context)).isEqualTo(5);
+      assertThat(machine.visits("alice")).isEqualTo(1);
+      assertThat(machine.flush()).isCompletedWithValue(5L);
+    }
+  }
+
+  @Test
+  void refusesAnotherGroupsDatabaseAndCallsAfterClose() throws Exception {
+    MachineContext own = context("a");
+    machine().close();
+    M closed = machine();
+    closed.open(own);
+    closed.close();
+    assertThatThrownBy(closed::online).hasMessageContaining("not open");
+    try (M machine = machine()) {
+      assertThatThrownBy(() -> machine.open(new Context(1, 2, own.member(), own.directory())))
+          .hasMessageContaining("belongs to cluster 1 group 1");
+    }
+  }
+
+  @Test
+  void aCheckpointOmitsLaterBatchesAndCanBeInstalledAgain() throws Exception {
+    Path files = root.resolve("it's a ?b=%41#");
+    try (M source = machine();
+        M target = machine()) {
+      source.open(context("source"));
+      apply(source, ALICE);
+      commit(source, 1);
+      var checkpoint = source.checkpoint(files);
+      apply(source, ALICE);
+      commit(source, 3);
+      assertThat(source.flush()).isCompletedWithValue(3L);
+      checkpoint.write();
+      checkpoint.release();
+
+      target.open(context("target"));
+      for (int round = 0; round < 2; round++) {
+        apply(target, new Visit("bob", Duration.ofDays(1)));
+        commit(target, 9);
+        target.install(files, 2);
+        assertThat(target.visits("alice")).isEqualTo(1);
+        assertThat(target.online()).containsExactly("alice");
+        assertThat(target.flush()).isCompletedWithValue(2L);
+      }
+      assertThatThrownBy(() -> target.install(context("foreign").directory(), 10))
+          .hasMessageContaining("on all members");
+      assertThat(target.visits("alice")).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void aNewMemberReceivesRowsKeysDeadlinesAndVersionOverTheNetwork() throws Exception {
+    String first = FreePorts.address();
+    String second = FreePorts.address();
+    M source = machine();
+    M target = machine();
+    try (var leader = member(1, first, source).bootstrap(Members.of(Map.of(1L, first))).start()) {
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, leader);
+      client.proposeOnce("a", ALICE).get();
+      client.proposeOnce("b", new Visit("bob'; --", Duration.ofMillis(1))).get();
+      while (leader.read(source::online).get().size() > 1) {
+        Thread.sleep(10);
+      }
+      leader.raiseApplicationVersion(2).get();
+      while (leader.takeSnapshot().get() >= leader.status().firstIndex()) {
+        Thread.sleep(10);
+      }
+      try (var joiner = member(2, second, target).join(first).start()) {
+        leader.changeMembership(MembershipChange.none().addLearner(Member.of(2, second))).get();
+        while (joiner.applicationVersion() < 2) {
+          Thread.sleep(10);
+        }
+        assertThat(TypedClient.of(Visit.CODEC, joiner).proposeOnce("a", ALICE).get().value())
+            .isEqualTo(1);
+        assertThat(joiner.metrics().checkpointBytesReceived.value()).isPositive();
+        assertThat(joiner.read(target::online).get()).containsExactly("alice");
+        assertThat(joiner.read(() -> target.visits("bob'; --")).get()).isEqualTo(1);
+        assertThat(target.machineControl().orElseThrow().deadlineMillis())
+            .isEqualTo(source.machineControl().orElseThrow().deadlineMillis());
+      }
+    }
+  }
+
+  private RaftNodeBuilder<Applied<Long>> member(long id, String address, M machine) {
+    return RaftNode.<Applied<Long>>builder()
+        .self(id)
+        .storage(Wal.in(WalConfig.of(root.resolve("log-" + id)).withSegmentBytes(1 << 20)))
+        .machineDirectory(root.resolve("state-" + id))
+        .transport(NettyTransport.builder().bind(address).build())
+        .options(o -> o.trailingEntries(0).requestTimeout(Duration.ofMinutes(1)))
+        .stateMachine(machine);
+  }
+
+  /** Run more seeds with -Dseeds=N. */
+  @Test
+  @Tag("slow")
+  void isLinearizableUnderFaults() {
+    SimulationReport report =
+        Simulation.of(new VisitService())
+            .members(3)
+            .clients(3)
+            .faults(Faults.swarm())
+            .duration(Duration.ofSeconds(20))
+            .digestEvery(32)
+            .seeds(Integer.getInteger("seeds", 4))
+            .check();
+    System.out.println(report);
+    assertThat(report.crashes()).isPositive();
+    assertThat(report.undecided()).isZero();
+    assertThat(report.marks()).containsKey("a snapshot is restored");
+  }
+
+  /** The input says whether the call is a visit, or reads the count. */
+  private final class VisitService implements Service<M, Applied<Long>, Boolean, Long> {
+    @Override
+    public M machine() {
+      return MachineContract.this.machine();
+    }
+
+    @Override
+    public Call<M, Applied<Long>, Boolean, Long> call(Chance chance, long client, long sequence) {
+      Visit visit = new Visit("alice", Duration.ofMillis(chance.between(1, 50)));
+      return chance.oneIn(3)
+          ? Call.read(false, machine -> machine.visits("alice"))
+          : Call.inSession(true, Visit.CODEC, visit, count -> count);
+    }
+
+    @Override
+    public Model<Long, Boolean, Long> model() {
+      return Model.of(
+          0L,
+          (count, isVisit) -> {
+            long next = isVisit ? count + 1 : count;
+            return new Model.Step<>(next, next);
+          });
+    }
+
+    @Override
+    public String describeState(M machine) {
+      return machine.describeState();
+    }
+  }
+}
