@@ -7,6 +7,7 @@ import dev.balsa.examples.ledger.Command.AccrueInterest;
 import dev.balsa.examples.ledger.Command.Deposit;
 import dev.balsa.examples.ledger.Command.Transfer;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.rocksdb.RocksMachine;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.rocksdb.RocksDBException;

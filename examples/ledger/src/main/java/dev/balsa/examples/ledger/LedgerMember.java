@@ -2,6 +2,8 @@
 package dev.balsa.examples.ledger;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.balsa.micrometer.BalsaMetrics;
+import dev.balsa.micrometer.ObservedLog;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.PeerRefusalException;
@@ -111,10 +113,12 @@ public final class LedgerMember implements Callable<Integer> {
         .loadLibrary(Files.createDirectories(data).toAbsolutePath().toString());
 
     NettyTransport transport = NettyTransport.builder().bind(address).build();
+    ObservedLog log =
+        new ObservedLog(Wal.in(WalConfig.of(data.resolve("log")).withSegmentBytes(LOG_BYTES)));
     RaftHostBuilder builder =
         RaftHost.builder()
             .self(id)
-            .storage(Wal.in(WalConfig.of(data.resolve("log")).withSegmentBytes(LOG_BYTES)))
+            .storage(log)
             .machineDirectory(data.resolve("shards"))
             .transport(transport)
             .options(
@@ -134,8 +138,12 @@ public final class LedgerMember implements Callable<Integer> {
             builder, founders.keySet(), "localhost:" + http, Duration.ofMillis(interestMillis))) {
       Runtime.getRuntime().addShutdownHook(new Thread(ledger::close));
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-      ledger.host.metrics().visit(new Metrics(registry));
-      transport.visitMetrics(new Metrics(registry));
+      BalsaMetrics.of(ledger.host)
+          .transport(transport)
+          .wal(log)
+          .perGroup(true)
+          .build()
+          .bindTo(registry);
       server.createContext("/", new HttpApi(ledger, registry));
       server.setExecutor(Executors.newFixedThreadPool(32));
       server.start();

@@ -1,200 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.ledger;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.TypedDurableStateMachine;
-import dev.balsa.raft.spi.MachineContext;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
-import org.rocksdb.Options;
-import org.rocksdb.ReadOptions;
-import org.rocksdb.RocksDB;
-import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
-import org.rocksdb.WriteBatchWithIndex;
-import org.rocksdb.WriteOptions;
 
 /**
- * A typed state machine that keeps its state in RocksDB. It knows nothing of accounts: a subclass
- * implements {@code apply} with {@link #get} and {@link #put}.
- *
- * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
+ * Keeps existing subclasses working. New code extends {@link dev.balsa.rocksdb.RocksMachine}, which
+ * reads the same data.
  *
  * @param <C> the type of the commands
  * @param <R> the type of their results
  */
 @NullMarked
-@SuppressWarnings("NullAway.Init") // openDatabase sets the fields
-public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> {
-  // The first byte of a key says what it holds.
-  private static final byte DATA = 'd';
-  private static final byte SESSION = 's';
-  private static final byte[] INDEX = {'i'};
-  private static final byte[] OWNER = {'o'};
-
-  static {
-    RocksDB.loadLibrary();
-  }
-
-  private final ReadOptions reads = new ReadOptions();
-  private final WriteOptions writes = new WriteOptions();
-  private final WriteBatchWithIndex pending = new WriteBatchWithIndex(true);
-  private final Options options = new Options();
-  private Path directory;
-  private RocksDB db;
-
+public abstract class RocksMachine<C, R> extends dev.balsa.rocksdb.RocksMachine<C, R> {
   /** Takes the codecs of the commands and the results. */
   protected RocksMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
-  }
-
-  /** Sets RocksDB's options. These suit many small databases in one process. */
-  protected void configure(Options options) {
-    options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);
-  }
-
-  /** The value of a key, including the changes of the current batch; null if there is none. */
-  protected final byte @Nullable [] get(byte[] key) {
-    try {
-      return pending.getFromBatchAndDB(database(), reads, prefixed(DATA, key));
-    } catch (RocksDBException e) {
-      throw new IllegalStateException("cannot read " + directory + ": " + e.getMessage(), e);
-    }
-  }
-
-  /** Adds a value to the current batch. Only for {@code apply}. */
-  protected final void put(byte[] key, byte[] value) throws RocksDBException {
-    pending.put(prefixed(DATA, key), value);
-  }
-
-  @Override
-  protected void putSessionRow(byte[] key, byte[] value) throws RocksDBException {
-    pending.put(prefixed(SESSION, key), value);
-  }
-
-  @Override
-  protected void deleteSessionRow(byte[] key) throws RocksDBException {
-    pending.delete(prefixed(SESSION, key));
-  }
-
-  @Override
-  protected void readSessionRows(BiConsumer<byte[], byte[]> rows) throws RocksDBException {
-    try (RocksIterator row = database().newIterator()) {
-      for (row.seek(new byte[] {SESSION}); row.isValid() && row.key()[0] == SESSION; row.next()) {
-        byte[] key = row.key();
-        rows.accept(Arrays.copyOfRange(key, 1, key.length), row.value());
-      }
-      row.status(); // a read error ends the loop just as the last row does
-    }
-  }
-
-  @Override
-  protected void commit(long index) throws RocksDBException {
-    // One write, so that a crash keeps both the changes and their index, or neither.
-    pending.put(INDEX, Codec.LONG.encode(index));
-    db.write(writes, pending);
-    pending.clear();
-  }
-
-  @Override
-  protected long openDatabase(MachineContext context) throws IOException, RocksDBException {
-    directory = context.directory();
-    configure(options.setCreateIfMissing(true));
-    db = RocksDB.open(options, directory.toString());
-    byte[] owner = db.get(OWNER);
-    context.checkOwner(owner == null ? null : new String(owner, UTF_8));
-    db.put(OWNER, context.owner().getBytes(UTF_8));
-    return storedIndex();
-  }
-
-  private long storedIndex() throws IOException, RocksDBException {
-    byte[] index = db.get(INDEX);
-    return index == null ? 0 : Codec.LONG.decode(index);
-  }
-
-  @Override
-  public CompletionStage<Long> flush() {
-    try {
-      database().syncWal();
-      return CompletableFuture.completedFuture(storedIndex());
-    } catch (IOException | RocksDBException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-  }
-
-  @Override
-  public Checkpoint checkpoint(Path target) throws IOException {
-    try (var checkpoint = org.rocksdb.Checkpoint.create(database())) {
-      checkpoint.createCheckpoint(target.toString()); // hard links to the table files
-      return Checkpoint.COMPLETE;
-    } catch (RocksDBException e) {
-      throw new IOException(e);
-    }
-  }
-
-  @Override
-  protected void installDatabase(Path checkpoint, long index) throws IOException, RocksDBException {
-    db.close();
-    for (Path file : filesIn(directory)) {
-      Files.delete(file);
-    }
-    for (Path file : filesIn(checkpoint)) {
-      Path copy = directory.resolve(file.getFileName());
-      // The checkpoint must stay as it is, and table files are the only ones that never change.
-      sync(
-          file.toString().endsWith(".sst") ? Files.createLink(copy, file) : Files.copy(file, copy));
-    }
-    sync(directory);
-    db = RocksDB.open(options, directory.toString());
-    commit(index);
-    db.syncWal();
-  }
-
-  @Override
-  public void close() {
-    if (db != null) {
-      db.close();
-    }
-    pending.close();
-    writes.close();
-    reads.close();
-    options.close();
-  }
-
-  /** RocksDB does not check its handles: a call on a closed one can crash the JVM. */
-  private RocksDB database() {
-    if (db == null || !db.isOwningHandle()) {
-      throw new IllegalStateException("the database is not open; read through RaftNode.read");
-    }
-    return db;
-  }
-
-  private static byte[] prefixed(byte prefix, byte[] key) {
-    return ByteBuffer.allocate(1 + key.length).put(prefix).put(key).array();
-  }
-
-  private static List<Path> filesIn(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.toList();
-    }
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
-      channel.force(true);
-    }
   }
 }

@@ -13,9 +13,11 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.RocksDBException;
 
 /** The state machines and the error mapping, without a cluster. */
 class AccountsTest {
@@ -30,11 +32,16 @@ class AccountsTest {
 
   @Test
   void reopensAtTheCommittedIndexWithoutPendingChanges() throws Exception {
-    try (Accounts accounts = new Accounts()) {
+    class Committable extends Accounts {
+      void commitAt(long index) throws RocksDBException {
+        commit(index);
+      }
+    }
+    try (Committable accounts = new Committable()) {
       assertThat(accounts.open(cluster(1))).isZero();
       accounts.apply(new Deposit("alice", 25_000), 1);
       accounts.apply(new AccrueInterest(1), 2);
-      accounts.commit(2);
+      accounts.commitAt(2);
       accounts.apply(new Deposit("alice", 1), 3);
     }
     try (Accounts accounts = new Accounts()) {
@@ -58,12 +65,12 @@ class AccountsTest {
   }
 
   @Test
-  void aClosedDatabaseIsNotUsed() throws Exception {
+  void aClosedDatabaseIsNotUsed(@TempDir Path corrupt) throws Exception {
+    Files.writeString(corrupt.resolve("CURRENT"), "corrupt");
     Accounts accounts = new Accounts();
     try (accounts) {
       accounts.open(cluster(1));
-      assertThatThrownBy(() -> accounts.install(directory.resolve("missing"), 5))
-          .isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> accounts.install(corrupt, 5)).isInstanceOf(IOException.class);
       assertThatThrownBy(accounts::flush).hasMessageContaining("not open");
     }
 

@@ -217,6 +217,7 @@ class HttpApiTest {
     assertThat(member.send("GET", "/metrics"))
         .containsPattern("\nbalsa_entries_applied_total [1-9]")
         .containsPattern("\nbalsa_groups [1-9]")
+        .contains("\nbalsa_group_term{group=", "\nbalsa_write_nanos_accumulated_total ")
         .containsPattern("\nbalsa_write_nanos\\{phi='0.99'} [1-9]");
   }
 }

@@ -17,11 +17,9 @@ import dev.balsa.raft.simulator.Replica;
 import dev.balsa.raft.simulator.Service;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.rocksdb.Options;
-import org.rocksdb.RocksDBException;
 
 /** One shard in the simulator, on RocksDB. An input is a command, or an account to read. */
 class LedgerService implements Service<Accounts, Applied<Result>, Object, Long> {
@@ -119,14 +117,6 @@ class LedgerService implements Service<Accounts, Applied<Result>, Object, Long> 
   public String describeState(Accounts accounts) {
     StringBuilder text = new StringBuilder(accounts.summary() + "\n");
     NAMES.forEach(name -> text.append(name + " has " + accounts.balance(name) + "\n"));
-    HexFormat hex = HexFormat.of();
-    try {
-      accounts.readSessionRows(
-          (key, row) ->
-              text.append("session row " + hex.formatHex(key) + " " + hex.formatHex(row) + "\n"));
-    } catch (RocksDBException e) {
-      throw new IllegalStateException(e);
-    }
-    return text.toString();
+    return text + accounts.describeState();
   }
 }

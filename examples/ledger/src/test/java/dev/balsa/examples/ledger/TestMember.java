@@ -2,6 +2,7 @@
 package dev.balsa.examples.ledger;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
@@ -29,6 +30,7 @@ final class TestMember implements AutoCloseable {
 
   final Ledger ledger;
   private final HttpServer server;
+  private final BalsaMetrics metrics;
 
   TestMember(long id, Members members, Path root) throws IOException {
     NettyTransport transport = transport(id, members);
@@ -40,8 +42,8 @@ final class TestMember implements AutoCloseable {
             "127.0.0.1:" + server.getAddress().getPort(),
             Duration.ofDays(1));
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    ledger.host.metrics().visit(new Metrics(registry));
-    transport.visitMetrics(new Metrics(registry));
+    metrics = BalsaMetrics.of(ledger.host).transport(transport).perGroup(true).build();
+    metrics.bindTo(registry);
     server.createContext("/", new HttpApi(ledger, registry));
     server.start();
   }
@@ -111,6 +113,7 @@ final class TestMember implements AutoCloseable {
   @Override
   public void close() {
     server.stop(0);
+    metrics.close();
     ledger.close();
   }
 }

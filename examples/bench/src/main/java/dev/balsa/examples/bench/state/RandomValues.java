@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.state;
 
-import dev.balsa.examples.ledger.RocksMachine;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.rocksdb.RocksMachine;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.NullMarked;
