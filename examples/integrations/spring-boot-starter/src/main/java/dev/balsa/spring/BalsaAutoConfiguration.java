@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static dev.balsa.spring.PropertyException.require;
+
+import dev.balsa.micrometer.BalsaMetrics;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.shard.Shards;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.availability.ApplicationAvailability;
+import org.springframework.boot.availability.ApplicationAvailabilityBean;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Starts a {@link RaftHost} for the application's {@link GroupService} or {@link ShardedService}.
+ *
+ * <p>The host is a bean like a connection pool: it starts before the beans that use it and before
+ * the web server, and closes after them. The start does not wait for a quorum.
+ */
+@NullMarked
+@AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
+@ConditionalOnProperty(name = "balsa.enabled", matchIfMissing = true)
+@EnableConfigurationProperties(BalsaProperties.class)
+@Import({Boot3Health.class, Boot4Health.class})
+public final class BalsaAutoConfiguration {
+  BalsaAutoConfiguration() {}
+
+  /**
+   * Depends on the service, so that Spring destroys the beans that state machines use after the
+   * host.
+   */
+  @Bean
+  HostFactory balsaHostFactory(
+      BalsaProperties properties,
+      ConfigurableEnvironment environment,
+      List<GroupService<?, ?>> groups,
+      List<ShardedService<?, ?, ?>> sharded,
+      ObjectProvider<SslBundles> bundles,
+      List<BalsaCustomizer> customizers) {
+    PropertyNames.check(environment);
+    // The condition above reads only "false" as off, but the binder also reads "no", "off" and "0"
+    // so.
+    require(properties.enabled(), "balsa.enabled", "must be exactly true or false");
+    int services = groups.size() + sharded.size();
+    require(
+        services == 1,
+        "balsa.enabled",
+        "needs one bean of type GroupService or ShardedService, but found "
+            + services
+            + "; declare one, or set this to false");
+    return new HostFactory(properties, bundles::getObject, customizers);
+  }
+
+  @Bean
+  RemoteFactory balsaRemoteFactory(
+      BalsaProperties properties,
+      HostFactory host,
+      ObjectProvider<SslBundles> bundles,
+      List<BalsaCustomizer> customizers) {
+    return new RemoteFactory(properties.remote(), host, bundles::getObject, customizers);
+  }
+
+  /** After the remote port's checks, so that a mistake there creates no log. */
+  @Bean
+  @Lazy(false)
+  @DependsOn("balsaRemoteFactory")
+  RaftHost balsaHost(HostFactory factory) throws IOException {
+    return factory.start();
+  }
+
+  @Bean
+  @ConditionalOnMissingBean(ApplicationAvailability.class)
+  @ConditionalOnProperty(name = "balsa.probes", matchIfMissing = true)
+  ApplicationAvailabilityBean applicationAvailability(ObjectProvider<HostHealth> health) {
+    return new HostAvailability(SingletonSupplier.of(() -> health.getObject())::obtain);
+  }
+
+  @Bean
+  BalsaMetrics balsaMetrics(RaftHost host, HostFactory factory, BalsaProperties properties) {
+    return BalsaMetrics.of(host)
+        .transport(factory.transport)
+        .wal(factory.log)
+        .perGroup(properties.metrics().perGroup())
+        .perPeer(properties.metrics().perPeer())
+        .build();
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnBean(GroupService.class)
+  @Lazy(false)
+  static class OneGroup {
+    /** Closed with its host. */
+    @Bean(destroyMethod = "")
+    <C, R> RaftNode<Applied<R>> balsaNode(
+        RaftHost host, GroupService<C, R> service, RemoteFactory remote) throws IOException {
+      RaftNode<Applied<R>> node = host.group(1, service.machine);
+      if (remote.advertised != null) {
+        ClientAddress.publish(node, remote.advertised);
+      }
+      return node;
+    }
+
+    @Bean
+    <C, R> TypedClient<C, R> balsaClient(
+        GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
+      return TypedClient.of(service.commands, balsaNode);
+    }
+
+    @Bean
+    <C, R> RemoteLifecycle balsaGroupServer(
+        RemoteFactory remote, GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
+      return new RemoteLifecycle(remote, () -> service.server.apply(balsaNode));
+    }
+
+    @Bean
+    HostHealth balsaGroupHealth(RaftHost host, RaftNode<?> balsaNode) {
+      return new HostHealth(host, balsaNode);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnBean(ShardedService.class)
+  @Lazy(false)
+  static class Sharded {
+    @Bean
+    <C, R, M extends TypedMachine<C, R>> Shards<C, R, M> balsaShards(
+        RaftHost host, ShardedService<C, R, M> service, RemoteFactory remote) throws IOException {
+      Shards.Builder<C, R, M> builder = service.shards.apply(host);
+      if (remote.advertised != null) {
+        builder.clientAddress(remote.advertised);
+      }
+      return builder.start();
+    }
+
+    @Bean
+    <C, R, M extends TypedMachine<C, R>> RemoteLifecycle balsaShardsServer(
+        RemoteFactory remote,
+        RaftHost host,
+        ShardedService<C, R, M> service,
+        Shards<C, R, M> shards) {
+      return new RemoteLifecycle(remote, () -> service.server.apply(host, shards));
+    }
+
+    @Bean
+    HostHealth balsaShardsHealth(RaftHost host, Shards<?, ?, ?> shards) {
+      return new HostHealth(host, shards.catalog());
+    }
+  }
+}

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import dev.balsa.raft.netty.TransportOptions;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.remote.RemoteServer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.util.unit.DataSize;
+
+/**
+ * The {@code balsa.*} properties. The parameter comments become the metadata that IDEs show.
+ *
+ * @param enabled Whether to start Balsa.
+ * @param id This member's id, 1 or more. Required.
+ * @param dataDir Directory for the log and the databases. Required.
+ * @param members Founding members, each as id=host:port; the same text on all of them.
+ * @param clusterToken Distinguishes clusters that have the same founding members.
+ * @param requireAllFounders Whether a group's first election needs all its founders.
+ * @param join Peer addresses of existing members, in place of balsa.members.
+ * @param joinTimeout How long the start waits for one of them to answer.
+ * @param probes Whether the application's liveness and readiness follow Balsa's.
+ * @param peer The port for other members.
+ * @param remote The port for clients.
+ * @param node Timers, limits and threads.
+ * @param wal The write-ahead log.
+ * @param metrics The meters.
+ */
+@NullMarked
+@ConfigurationProperties(prefix = "balsa", ignoreUnknownFields = false)
+record BalsaProperties(
+    @DefaultValue("true") boolean enabled,
+    @Nullable Long id,
+    @Nullable String dataDir,
+    @DefaultValue List<String> members,
+    @Nullable String clusterToken,
+    @DefaultValue("false") boolean requireAllFounders,
+    @DefaultValue List<String> join,
+    @DefaultValue("30s") Duration joinTimeout,
+    @DefaultValue("true") boolean probes,
+    @DefaultValue Peer peer,
+    @DefaultValue Remote remote,
+    @DefaultValue Node node,
+    @DefaultValue Log wal,
+    @DefaultValue Metrics metrics) {
+
+  BalsaProperties {
+    dataDir = stripped(dataDir);
+    clusterToken = stripped(clusterToken);
+    members = stripped(members);
+    join = stripped(join);
+  }
+
+  /**
+   * The port for other members.
+   *
+   * @param bind Listen address, as host:port. By default this member's address in balsa.members.
+   * @param sslBundle SSL bundle with this member's key and the CAs of the members, for mutual TLS.
+   * @param plaintext Whether to allow an address other than loopback without TLS.
+   * @param maxFrameBytes Largest frame; equal on all members.
+   * @param eventLoopThreads Network threads.
+   */
+  record Peer(
+      @Nullable String bind,
+      @Nullable String sslBundle,
+      @DefaultValue("false") boolean plaintext,
+      @DefaultValue("8MB") DataSize maxFrameBytes,
+      @DefaultValue("1") int eventLoopThreads) {
+    Peer {
+      bind = stripped(bind);
+      sslBundle = stripped(sslBundle);
+    }
+
+    TransportOptions limit(TransportOptions options) {
+      return options
+          .maxFrameBytes(intBytes("maxFrameBytes", maxFrameBytes))
+          .eventLoopThreads(eventLoopThreads);
+    }
+  }
+
+  /**
+   * The gRPC port for clients and balsa-admin.
+   *
+   * @param bind Listen address, as host:port. Without one, the port is not opened.
+   * @param advertise Address at which clients reach this host. By default the listen address.
+   * @param sslBundle SSL bundle with this server's key and the CAs of the clients, for mutual TLS.
+   * @param plaintext Whether to allow an address other than loopback without TLS.
+   * @param admins Common names of the client certificates that may administer.
+   * @param allowAnyAdmin Whether every client may administer, which includes deleting shards.
+   * @param maxMessageBytes Largest request or reply.
+   * @param maxConnections Most client connections.
+   * @param maxRequests Most requests in flight.
+   */
+  record Remote(
+      @Nullable String bind,
+      @Nullable String advertise,
+      @Nullable String sslBundle,
+      @DefaultValue("false") boolean plaintext,
+      @DefaultValue List<String> admins,
+      @DefaultValue("false") boolean allowAnyAdmin,
+      @DefaultValue("4MB") DataSize maxMessageBytes,
+      @DefaultValue("1024") int maxConnections,
+      @DefaultValue("8192") int maxRequests) {
+    Remote {
+      bind = stripped(bind);
+      advertise = stripped(advertise);
+      sslBundle = stripped(sslBundle);
+      admins = stripped(admins);
+    }
+
+    RemoteServer.Builder limit(RemoteServer.Builder server) {
+      return server
+          .maxMessageBytes(intBytes("maxMessageBytes", maxMessageBytes))
+          .maxConnections(maxConnections)
+          .maxRequests(maxRequests);
+    }
+  }
+
+  /**
+   * The commonly changed {@link NodeOptions}.
+   *
+   * @param tick Unit of Raft's timers.
+   * @param electionTicks Election timeout, in ticks; at least twice the heartbeat interval.
+   * @param heartbeatTicks Heartbeat interval, in ticks.
+   * @param requestTimeout Deadline of commands and reads.
+   * @param inboxCapacity Most open requests.
+   * @param inboxBytes Most bytes in open proposals.
+   * @param maxCommandBytes Largest command.
+   * @param entryCacheBytes Size of the entry cache, for all groups together.
+   * @param snapshotEvery Entries between a group's snapshots; 0 disables automatic snapshots.
+   * @param snapshotEveryBytes Log growth between snapshots, for all groups together.
+   * @param trailingEntries Entries kept below each group's snapshot for lagging followers.
+   * @param trailingBytes Most bytes kept below the snapshots, for all groups together.
+   * @param loops Event-loop threads.
+   * @param applyThreads Threads that run state machines.
+   * @param sleepAfterTicks Idle ticks after which a shard stops its heartbeats; 0 disables.
+   * @param balanceLeaders Whether to spread leaders evenly over the hosts.
+   * @param checkpointBytesPerSecond Download rate of checkpoints; 0 for no limit.
+   * @param repair Whether to repair corrupt or lost storage from peers instead of stopping.
+   */
+  record Node(
+      @DefaultValue("100ms") Duration tick,
+      @DefaultValue("10") int electionTicks,
+      @DefaultValue("1") int heartbeatTicks,
+      @DefaultValue("5s") Duration requestTimeout,
+      @DefaultValue("16384") int inboxCapacity,
+      @DefaultValue("64MB") DataSize inboxBytes,
+      @DefaultValue("4MB") DataSize maxCommandBytes,
+      @DefaultValue("64MB") DataSize entryCacheBytes,
+      @DefaultValue("100000") long snapshotEvery,
+      @DefaultValue("64MB") DataSize snapshotEveryBytes,
+      @DefaultValue("10000") long trailingEntries,
+      @DefaultValue("16MB") DataSize trailingBytes,
+      @DefaultValue("1") int loops,
+      @DefaultValue("1") int applyThreads,
+      @DefaultValue("20") int sleepAfterTicks,
+      @DefaultValue("true") boolean balanceLeaders,
+      @DefaultValue("0B") DataSize checkpointBytesPerSecond,
+      @DefaultValue("false") boolean repair) {
+    NodeOptions toOptions() {
+      return NodeOptions.builder()
+          .tick(tick)
+          .electionTicks(electionTicks)
+          .heartbeatTicks(heartbeatTicks)
+          .requestTimeout(requestTimeout)
+          .inboxCapacity(inboxCapacity)
+          .inboxBytes(inboxBytes.toBytes())
+          .maxCommandBytes(intBytes("maxCommandBytes", maxCommandBytes))
+          .entryCacheBytes(entryCacheBytes.toBytes())
+          .snapshotEvery(snapshotEvery)
+          .snapshotEveryBytes(snapshotEveryBytes.toBytes())
+          .trailingEntries(trailingEntries)
+          .trailingBytes(trailingBytes.toBytes())
+          .loops(loops)
+          .applyThreads(applyThreads)
+          .sleepAfterTicks(sleepAfterTicks)
+          .balanceLeaders(balanceLeaders)
+          .checkpointBytesPerSecond(checkpointBytesPerSecond.toBytes())
+          .repair(repair)
+          .build();
+    }
+  }
+
+  /**
+   * The write-ahead log.
+   *
+   * @param segmentBytes Size of a segment file. An empty log takes three.
+   * @param spareSegments Segments kept for reuse.
+   */
+  record Log(@DefaultValue("64MB") DataSize segmentBytes, @DefaultValue("4") int spareSegments) {
+    WalConfig toConfig(Path directory) {
+      return WalConfig.of(directory)
+          .withSegmentBytes(intBytes("segmentBytes", segmentBytes))
+          .withSpareSegments(spareSegments);
+    }
+  }
+
+  /**
+   * The Micrometer meters.
+   *
+   * @param perGroup Whether to add meters with a tag for each group.
+   * @param perPeer Whether to add meters with a tag for each peer.
+   */
+  record Metrics(@DefaultValue("false") boolean perGroup, @DefaultValue("false") boolean perPeer) {}
+
+  /** A properties file keeps trailing blanks, which would name another directory or cluster. */
+  private static @Nullable String stripped(@Nullable String text) {
+    return text == null || text.isBlank() ? null : text.strip();
+  }
+
+  private static List<String> stripped(List<String> texts) {
+    return texts.stream().map(String::strip).filter(text -> !text.isEmpty()).toList();
+  }
+
+  private static int intBytes(String name, DataSize size) {
+    if (size.isNegative() || size.toBytes() > Integer.MAX_VALUE) {
+      throw new IllegalArgumentException(name + " must be positive and below 2GB, but is " + size);
+    }
+    return (int) size.toBytes();
+  }
+}

@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static dev.balsa.spring.PropertyException.naming;
+import static dev.balsa.spring.PropertyException.namingOption;
+import static dev.balsa.spring.PropertyException.require;
+
+import dev.balsa.micrometer.ObservedLog;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.net.BindException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.core.NestedExceptionUtils;
+
+/** Checks the host's properties, and starts it. */
+@NullMarked
+final class HostFactory {
+  final NettyTransport transport;
+  final ObservedLog log;
+  final @Nullable TlsBundle tls;
+  private final Path directory;
+  private final BalsaProperties properties;
+  private final RaftHostBuilder host = RaftHost.builder();
+  private final String bindProperty;
+
+  HostFactory(
+      BalsaProperties properties, Supplier<SslBundles> bundles, List<BalsaCustomizer> customizers) {
+    this.properties = properties;
+    Long id = properties.id();
+    if (id == null || id < 1) {
+      throw new PropertyException(
+          "balsa.id", "must be 1 or more, but is " + Objects.toString(id, "not set"));
+    }
+    String dataDir = properties.dataDir();
+    if (dataDir == null) {
+      throw new PropertyException(
+          "balsa.data-dir", "is not set; name a directory that survives restarts");
+    }
+    directory =
+        naming(
+            "balsa.data-dir",
+            () ->
+                Files.isDirectory(Path.of(dataDir))
+                    ? Path.of(dataDir)
+                    : Files.createDirectories(Path.of(dataDir)));
+    WalConfig wal =
+        namingOption(
+            "balsa.wal",
+            properties.wal(),
+            () -> properties.wal().toConfig(directory.resolve("wal")));
+    log = new ObservedLog(Wal.in(wal));
+    Members founders = founders(properties, id);
+
+    BalsaProperties.Peer peer = properties.peer();
+    String bundle = peer.sslBundle();
+    tls =
+        bundle == null
+            ? null
+            : naming("balsa.peer.ssl-bundle", () -> TlsBundle.load(bundles.get(), bundle));
+    bindProperty = peer.bind() == null ? "balsa.members" : "balsa.peer.bind";
+    NettyTransport.Builder network = network(peer, founders.addresses().get(id));
+    customizers.forEach(customizer -> customizer.transport(network));
+    transport = PropertyException.namingPort(bindProperty, "balsa.peer", network::build);
+    founders.addresses().values().forEach(address -> requireDialable("balsa.members", address));
+    properties.join().forEach(address -> requireDialable("balsa.join", address));
+
+    host.self(id)
+        .transport(transport)
+        .storage(log)
+        .machineDirectory(directory.resolve("machines"))
+        .requireAllFounders(properties.requireAllFounders())
+        .options(options(properties));
+    naming("balsa.join-timeout", () -> host.joinTimeout(properties.joinTimeout()));
+    if (properties.join().isEmpty()) {
+      host.bootstrap(founders, Objects.toString(properties.clusterToken(), ""));
+    } else {
+      host.join(properties.join().toArray(String[]::new));
+    }
+    customizers.forEach(customizer -> customizer.host(host));
+  }
+
+  private static Members founders(BalsaProperties properties, long id) {
+    require(
+        properties.members().isEmpty() != properties.join().isEmpty(),
+        "balsa.members",
+        "set either this, as in 1=host:port,2=host:port, or balsa.join");
+    Members founders =
+        naming("balsa.members", () -> Members.of(properties.members().toArray(String[]::new)));
+    require(
+        properties.members().isEmpty() || founders.addresses().containsKey(id),
+        "balsa.id",
+        id
+            + " is not in balsa.members "
+            + properties.members()
+            + "; a later member uses balsa.join");
+    return founders;
+  }
+
+  private static NodeOptions options(BalsaProperties properties) {
+    NodeOptions options =
+        namingOption("balsa.node", properties.node(), properties.node()::toOptions);
+    require(
+        options.electionTicks() >= 2L * options.heartbeatTicks(),
+        "balsa.node.election-ticks",
+        "must be at least twice balsa.node.heartbeat-ticks ("
+            + options.heartbeatTicks()
+            + "), but is "
+            + options.electionTicks());
+    return options;
+  }
+
+  private NettyTransport.Builder network(BalsaProperties.Peer peer, @Nullable String ownAddress) {
+    String bind = peer.bind() == null ? ownAddress : peer.bind();
+    if (bind == null) {
+      throw new PropertyException(
+          "balsa.peer.bind", "is not set; with balsa.join, name the host:port to listen on");
+    }
+    NettyTransport.Builder network = NettyTransport.builder().bind(bind);
+    TlsBundle bundle = tls;
+    if (bundle != null) {
+      require(
+          !peer.plaintext(),
+          "balsa.peer.plaintext",
+          "contradicts balsa.peer.ssl-bundle; remove one");
+      network.tls(
+          naming(
+              "balsa.peer.ssl-bundle",
+              () -> bundle.toCertificates(directory.resolve("peer-ca.pem"))));
+    } else if (peer.plaintext()) {
+      network.plaintext();
+    }
+    return namingOption("balsa.peer", peer, () -> network.options(peer::limit));
+  }
+
+  private void requireDialable(String property, String address) {
+    String problem = transport.problemOf(address);
+    require(problem == null, property, "'" + address + "': " + problem);
+  }
+
+  RaftHost start() throws IOException {
+    try {
+      return host.start();
+    } catch (IllegalArgumentException e) {
+      throw new PropertyException(blamed(String.valueOf(e.getMessage())), e);
+    } catch (IOException e) {
+      if (NestedExceptionUtils.getMostSpecificCause(e) instanceof BindException) {
+        throw new PropertyException(bindProperty, e);
+      }
+      throw new IOException(
+          "cannot start with balsa.data-dir="
+              + directory
+              + (properties.join().isEmpty() ? "" : " and balsa.join=" + properties.join())
+              + ": "
+              + e.getMessage(),
+          e);
+    }
+  }
+
+  /** The properties behind the checks that the library makes only at the start. */
+  private static String blamed(String message) {
+    if (message.contains("belongs to member")) {
+      return "balsa.id or balsa.data-dir";
+    }
+    if (message.contains("segmentBytes")) {
+      return "balsa.wal.segment-bytes";
+    }
+    if (message.contains("maxCommandBytes") || message.contains("maxFrameBytes")) {
+      return "balsa.node.max-command-bytes or balsa.peer.max-frame-bytes";
+    }
+    return message.contains("address") ? "balsa.members" : "balsa";
+  }
+}

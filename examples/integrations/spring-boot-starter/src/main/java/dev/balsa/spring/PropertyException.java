@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import java.lang.reflect.RecordComponent;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+
+/** Stops the start, and names the property to correct. */
+@NullMarked
+final class PropertyException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  PropertyException(String property, String problem) {
+    super(property + ": " + problem);
+  }
+
+  PropertyException(String property, Exception cause) {
+    super(
+        property + ": " + (cause instanceof RuntimeException ? cause.getMessage() : cause), cause);
+  }
+
+  static void require(boolean holds, String property, String problem) {
+    if (!holds) {
+      throw new PropertyException(property, problem);
+    }
+  }
+
+  /** Runs a step that depends on this property alone. */
+  static <T> T naming(String property, Callable<T> step) {
+    try {
+      return step.call();
+    } catch (Exception e) {
+      throw new PropertyException(property, e);
+    }
+  }
+
+  /**
+   * Leaves range checks to the library, whose messages name the option that a property is called
+   * after.
+   */
+  static <T> T namingOption(String prefix, Record section, Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (IllegalArgumentException e) {
+      String options =
+          Stream.of(section.getClass().getRecordComponents())
+              .map(RecordComponent::getName)
+              .collect(Collectors.joining("|", "\\b(", ")\\b"));
+      Matcher option = Pattern.compile(options).matcher(String.valueOf(e.getMessage()));
+      throw new PropertyException(
+          option.find() ? prefix + "." + PropertyNames.dashed(option.group()) : prefix, e);
+    }
+  }
+
+  /**
+   * As {@link #naming}, for a listen address. The library's remedy for an unprotected one names
+   * methods.
+   */
+  static <T> T namingPort(String property, String prefix, Callable<T> step) {
+    try {
+      return step.call();
+    } catch (Exception e) {
+      String message = String.valueOf(e.getMessage());
+      require(
+          !message.contains("plaintext()"),
+          property,
+          message
+              .replace("tls(...)", prefix + ".ssl-bundle")
+              .replace("plaintext()", prefix + ".plaintext=true"));
+      throw new PropertyException(property, e);
+    }
+  }
+
+  /** Makes Boot print the message in place of a stack trace. */
+  static final class Analyzer extends AbstractFailureAnalyzer<PropertyException> {
+    @Override
+    protected FailureAnalysis analyze(Throwable root, PropertyException cause) {
+      return new FailureAnalysis(
+          cause.getMessage(), "Correct the property and start again.", cause);
+    }
+  }
+}

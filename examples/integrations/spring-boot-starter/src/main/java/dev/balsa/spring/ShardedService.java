@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.remote.Protocol;
+import dev.balsa.remote.QueryHandler;
+import dev.balsa.remote.RemoteServer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Declare this as a bean to run shards. The starter then provides the {@link Shards} and their
+ * {@link RaftHost}.
+ *
+ * <p><b>Threads.</b> Immutable.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <M> the type of the state machines
+ */
+@NullMarked
+public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
+  final Function<RaftHost, Shards.Builder<C, R, M>> shards;
+  final BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server;
+
+  private ShardedService(
+      Function<RaftHost, Shards.Builder<C, R, M>> shards,
+      BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server) {
+    this.shards = shards;
+    this.server = server;
+  }
+
+  /**
+   * Shards for this application's own use. Their remote port serves only administration.
+   *
+   * @param machines returns a new state machine for a shard id; must not block
+   */
+  public static <C, R, M extends TypedMachine<C, R>> ShardedService<C, R, M> of(
+      Codec<C> commands, LongFunction<M> machines) {
+    return new ShardedService<C, R, M>(
+        host -> Shards.on(host, commands, machines), RemoteServer::forAdministration);
+  }
+
+  /**
+   * Shards whose remote port also serves commands and queries.
+   *
+   * @param machines returns a new state machine for a shard id; must not block
+   */
+  public static <C, R, Q, A, M extends TypedMachine<C, R>> ShardedService<C, R, M> of(
+      Protocol<C, R, Q, A> protocol, LongFunction<M> machines, QueryHandler<M, Q, A> queries) {
+    return new ShardedService<C, R, M>(
+        host -> Shards.on(host, protocol.commands(), machines),
+        (host, shards) -> RemoteServer.of(protocol, host, shards, queries));
+  }
+
+  /**
+   * Returns a copy with further settings, such as {@code builder -> builder.supportedVersion(2)}.
+   */
+  public ShardedService<C, R, M> with(Consumer<Shards.Builder<C, R, M>> settings) {
+    return new ShardedService<C, R, M>(
+        host -> {
+          Shards.Builder<C, R, M> builder = shards.apply(host);
+          settings.accept(builder);
+          return builder;
+        },
+        server);
+  }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.netty.TransportOptions;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.SpringBootVersion;
+import org.springframework.boot.context.properties.bind.Binder;
+
+class PropertiesTest extends Applications {
+  @Test
+  void runsOnTheIntendedVersionOfBoot() {
+    assertThat(SpringBootVersion.getVersion()).isEqualTo(System.getProperty("expected.boot"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "balsa.idd=1|[balsa.idd] were left unbound",
+        "balsa.node.tik=1s|[balsa.node.tik] were left unbound",
+        "balsa.node.tick=soon|balsa.node.tick",
+        "balsa.enabled=no|balsa.enabled: must be exactly",
+        "balsa.id=|balsa.id",
+        "balsa.id=0|balsa.id: must be 1 or more",
+        "balsa.id=4|balsa.id: 4 is not in balsa.members",
+        "balsa.data-dir=|balsa.data-dir: is not set",
+        "balsa.data-dir=pom.xml|balsa.data-dir:",
+        "balsa.members=|balsa.members: set either",
+        "balsa.members=127.0.0.1:1|balsa.members: not a member",
+        "balsa.members=1=127.0.0.1:0|balsa.members:",
+        "balsa.node.request-timeout=5|balsa.node.request-timeout: requestTimeout must be at least",
+        "balsa.node.heartbeat-ticks=6|balsa.node.election-ticks:",
+        "balsa.node.max-command-bytes=4097MB|balsa.node.max-command-bytes:",
+        "balsa.node.max-command-bytes=32MB|balsa.node.max-command-bytes or",
+        "balsa.wal.segment-bytes=1000000|balsa.wal.segment-bytes:",
+        "balsa.peer.event-loop-threads=0|balsa.peer.event-loop-threads:",
+        "balsa.peer.bind=0.0.0.0:0|balsa.peer.plaintext=true",
+        "balsa.peer.ssl-bundle=missing|balsa.peer.ssl-bundle:",
+        "balsa.remote.bind=127.0.0.1:0|balsa.remote.bind: clients cannot connect",
+        "balsa.remote.admins=alice|balsa.remote.admins:"
+      })
+  void aWrongPropertyStopsTheStartAndIsNamed(String property, String message) {
+    assertRefused(OneGroup.class, message, property);
+  }
+
+  @Test
+  void aFailedStartReleasesThePortAndTheLog() throws Exception {
+    String members = "balsa.members=1=" + FreePorts.address();
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + taken.getLocalPort();
+      assertRefused(OneGroup.class, "balsa.peer.bind: ", members, "balsa.peer.bind=" + address);
+      assertRefused(OneGroup.class, "balsa.remote.bind: ", members, "balsa.remote.bind=" + address);
+      assertRefused(
+          OneGroup.class,
+          "balsa.remote.max-requests: ",
+          members,
+          "balsa.remote.bind=" + address,
+          "balsa.remote.max-requests=0");
+    }
+    start(OneGroup.class, members).close();
+    assertRefused(
+        OneGroup.class,
+        "balsa.id or balsa.data-dir: ",
+        "balsa.id=2",
+        "balsa.members=2=" + FreePorts.address(),
+        "balsa.data-dir=" + directory.resolve("1") + " ");
+  }
+
+  @Test
+  void unknownSystemPropertiesAndVariablesAreFound() {
+    System.setProperty("balsa.node.tik", "1s");
+    try {
+      assertRefused(OneGroup.class, "balsa.node.tik: is unknown");
+    } finally {
+      System.clearProperty("balsa.node.tik");
+    }
+    assertThat(
+            PropertyNames.unknown(
+                "BALSA_", Set.of("BALSA_DATA_DIR", "BALSA_MEMBERS_0_", "BALSA_NODE_TIK", "HOME")))
+        .containsExactly("BALSA_NODE_TIK");
+  }
+
+  @Test
+  void needsAServiceUnlessDisabled() throws Exception {
+    assertRefused(Bare.class, "GroupService or ShardedService, but found 0");
+    assertThat(start(OneGroup.class, "balsa.enabled=false").getBeanNamesForType(RaftHost.class))
+        .isEmpty();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void defaultsAreThoseOfTheLibrary() {
+    BalsaProperties defaults = new Binder(List.of()).bindOrCreate("balsa", BalsaProperties.class);
+    assertThat(defaults.node().toOptions())
+        .isEqualTo(NodeOptions.builder().balanceLeaders(true).build());
+    assertThat(defaults.peer().limit(libraryOptions()))
+        .usingRecursiveComparison()
+        .isEqualTo(libraryOptions());
+    assertThat(defaults.wal().segmentBytes().toBytes()).isEqualTo(WalConfig.DEFAULT_SEGMENT_BYTES);
+    assertThat(defaults.wal().spareSegments()).isEqualTo(WalConfig.DEFAULT_SPARE_SEGMENTS);
+  }
+
+  private static TransportOptions libraryOptions() {
+    List<TransportOptions> options = new ArrayList<>();
+    NettyTransport.builder().options(options::add);
+    return options.get(0);
+  }
+
+  @Test
+  void everyPropertyHasMetadataAndIsInTheManual() throws IOException {
+    String metadata =
+        Files.readString(Path.of("target/classes/META-INF/spring-configuration-metadata.json"));
+    String page = Files.readString(Path.of("../../../docs/spring-boot.md"));
+    for (String name : PropertyNames.ALL) {
+      assertThat(metadata).containsPattern("\"" + name + "\",[^}]*\"description\"");
+      assertThat(page).contains("`" + name.replaceFirst("balsa\\.(node\\.)?", "") + "`");
+    }
+  }
+}

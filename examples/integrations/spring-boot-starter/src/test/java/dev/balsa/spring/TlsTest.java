@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.remote.RemoteClient;
+import dev.balsa.remote.RemoteRefusedException;
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class TlsTest extends Applications {
+  private final X509Bundle membersCa = authority("members");
+  private final X509Bundle clientsCa = authority("clients");
+  private final X509Bundle member = issue("member", membersCa);
+
+  TlsTest() throws Exception {}
+
+  private static X509Bundle authority(String name) throws Exception {
+    return new CertificateBuilder()
+        .subject("CN=" + name)
+        .setIsCertificateAuthority(true)
+        .buildSelfSigned();
+  }
+
+  private static X509Bundle issue(String name, X509Bundle ca) throws Exception {
+    return new CertificateBuilder()
+        .subject("CN=" + name)
+        .addSanIpAddress("127.0.0.1")
+        .buildIssuedBy(ca);
+  }
+
+  /** The PEM bundles "peers", "clients" and "trustless", and more properties. */
+  private String[] bundles(String... more) {
+    List<String> all = new ArrayList<>(List.of(more));
+    for (String name : List.of("peers", "clients", "trustless")) {
+      all.add(
+          "spring.ssl.bundle.pem." + name + ".keystore.certificate=" + member.getCertificatePEM());
+      all.add(
+          "spring.ssl.bundle.pem." + name + ".keystore.private-key=" + member.getPrivateKeyPEM());
+    }
+    all.add("spring.ssl.bundle.pem.peers.truststore.certificate=" + membersCa.getCertificatePEM());
+    all.add(
+        "spring.ssl.bundle.pem.clients.truststore.certificate=" + clientsCa.getCertificatePEM());
+    return all.toArray(String[]::new);
+  }
+
+  private RemoteClient<Long, Long, Long, Long> client(String address, X509Bundle ca, int seconds)
+      throws Exception {
+    return RemoteClient.builder(address)
+        .tls(issue("alice", ca).toKeyManagerFactory(), membersCa.toTrustManagerFactory())
+        .timeout(Duration.ofSeconds(seconds))
+        .build(PROTOCOL);
+  }
+
+  @Test
+  void pemAndPkcs12BundlesProtectBothPorts() throws Exception {
+    String members = "balsa.members=1=" + FreePorts.address() + ",2=" + FreePorts.address();
+    String address = FreePorts.address();
+    Path store = directory.resolve("member.p12");
+    try (var out = Files.newOutputStream(store)) {
+      member.toKeyStore("secret".toCharArray()).store(out, "secret".toCharArray());
+    }
+    var one =
+        start(
+            OneGroup.class,
+            bundles(
+                members,
+                "balsa.peer.ssl-bundle=peers",
+                "balsa.remote.ssl-bundle=clients",
+                "balsa.remote.bind=" + address));
+    var two =
+        start(
+            OneGroup.class,
+            members,
+            "balsa.id=2",
+            "balsa.peer.ssl-bundle=p12",
+            "spring.ssl.bundle.jks.p12.keystore.location=" + store,
+            "spring.ssl.bundle.jks.p12.keystore.password=secret",
+            "spring.ssl.bundle.jks.p12.truststore.location=" + store,
+            "spring.ssl.bundle.jks.p12.truststore.password=secret");
+    await(() -> isReady(one));
+
+    try (var trusted = client(address, clientsCa, 60);
+        var untrusted = client(address, membersCa, 1)) {
+      assertThat(trusted.propose(5L).get().result()).isEqualTo(5);
+      assertThatThrownBy(() -> untrusted.propose(1L).get())
+          .hasCauseInstanceOf(RemoteRefusedException.class);
+      assertThat(trusted.query(0L).get()).isEqualTo(5);
+    }
+    RaftNode<?> other = two.getBean(RaftNode.class);
+    await(() -> other.status().membership().clientAddress(1).equals(Optional.of(address)));
+    String peer = Members.addressOf(other.status().membership().member(1));
+    try (NettyTransport plaintext = NettyTransport.builder().bind("127.0.0.1:0").build()) {
+      assertThatThrownBy(() -> plaintext.ask(peer)).isInstanceOf(IOException.class);
+    }
+
+    two.close();
+    await(() -> !isReady(one));
+  }
+
+  @Test
+  void unsafeBundlesAreRefused() {
+    assertRefused(
+        OneGroup.class,
+        "balsa.remote.ssl-bundle: SSL bundle 'trustless' has no truststore",
+        bundles("balsa.remote.ssl-bundle=trustless"));
+    assertRefused(
+        OneGroup.class,
+        "a client could act as a member",
+        bundles("balsa.peer.ssl-bundle=peers", "balsa.remote.ssl-bundle=peers"));
+    assertRefused(
+        OneGroup.class,
+        "sets ciphers or protocols",
+        bundles(
+            "balsa.peer.ssl-bundle=peers",
+            "spring.ssl.bundle.pem.peers.options.enabled-protocols=TLSv1.2"));
+    assertThat(directory.resolve("1/wal")).doesNotExist();
+  }
+}
