@@ -30,7 +30,8 @@ import picocli.CommandLine.Spec;
       "Three members, each a process with its log on the disk and connections to the others; their"
           + " state machine does nothing. Commands are proposed within the leader's process, so many at"
           + " a time; each is measured until it is committed and applied there.",
-      "Each figure is the median over the rounds; the CPU time is that of all three processes."
+      "Each figure is the median over the rounds; the CPU time is that of all processes.",
+      "With --modes remote and --against jraft-rpc, a client in a fourth process proposes."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class)

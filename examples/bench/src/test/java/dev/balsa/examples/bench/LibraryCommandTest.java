@@ -77,7 +77,7 @@ class LibraryCommandTest {
         run(
             "library",
             "--dir=" + directory,
-            "--modes=groups,sessions,follower,reads,fdatasync,leader",
+            "--modes=groups,sessions,remote,follower,reads,fdatasync,leader",
             "--groups=3",
             "--sessions=2",
             "--outstanding=4",
@@ -87,7 +87,8 @@ class LibraryCommandTest {
             "--rounds=1");
 
     assertThat(status).as(err.toString()).isZero();
-    for (String mode : new String[] {"groups", "sessions", "follower", "reads", "fdatasync"}) {
+    for (String mode :
+        new String[] {"groups", "sessions", "remote", "follower", "reads", "fdatasync"}) {
       assertThat(out.toString())
           .containsPattern("ops/s, 4 outstanding +[0-9.]+x +" + mode + " / balsa");
     }

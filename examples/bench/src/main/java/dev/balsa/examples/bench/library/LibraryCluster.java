@@ -23,6 +23,9 @@ public final class LibraryCluster implements AutoCloseable {
   private final List<MemberJvm> members = new ArrayList<>();
   private final ServerProcesses cpu;
 
+  /** A remote client is one more process after the members, and takes all the load. */
+  private final int firstLoaded;
+
   /** Starts them, with the options of this JVM. */
   public LibraryCluster(Path directory) throws IOException {
     this(directory, new MemberSetup(Mode.LEADER, 1, 1, false));
@@ -35,19 +38,32 @@ public final class LibraryCluster implements AutoCloseable {
         LibraryMember.class.getName(),
         System.getProperty("java.class.path"),
         setup.javaOptions(),
-        1);
+        2,
+        setup.mode() == Mode.REMOTE);
   }
 
   /** Starts members of another library, also with the options of this JVM. */
   public LibraryCluster(Path directory, Peer peer, String classPath) throws IOException {
-    this(directory, peer.mainClass(), classPath, peer.javaOptions(), Peer.PORTS);
+    this(
+        directory,
+        peer.mainClass(),
+        classPath,
+        peer.javaOptions(),
+        Peer.PORTS,
+        peer == Peer.JRAFT_RPC);
   }
 
   private LibraryCluster(
-      Path directory, String main, String classPath, List<String> options, int ports)
+      Path directory,
+      String main,
+      String classPath,
+      List<String> options,
+      int ports,
+      boolean hasClient)
       throws IOException {
     List<String> all = MemberJvm.reserveAddresses(MEMBERS, ports);
-    for (int id = 1; id <= MEMBERS; id++) {
+    firstLoaded = hasClient ? MEMBERS : 0;
+    for (int id = 1; id <= MEMBERS + (hasClient ? 1 : 0); id++) {
       members.add(new MemberJvm(main, classPath, id, directory, options, all));
     }
     cpu = ServerProcesses.of(members.stream().map(MemberJvm::process).toList());
@@ -68,7 +84,7 @@ public final class LibraryCluster implements AutoCloseable {
       throws IOException, InterruptedException {
     String question = LoadProtocol.question(mode, outstanding, payloadBytes, time);
     for (long tries = PATIENCE.toMillis() / PAUSE.toMillis(); tries > 0; tries--) {
-      for (int i = 0; i < MEMBERS; i++) {
+      for (int i = firstLoaded; i < members.size(); i++) {
         double before = cpu.cpuSeconds();
         members.get(i).send(question);
         String answer = members.get(i).answer();

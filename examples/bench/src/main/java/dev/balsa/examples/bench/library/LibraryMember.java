@@ -31,6 +31,12 @@ final class LibraryMember {
     long self = Long.parseLong(arguments[0]);
     Members members = Members.of(Arrays.copyOfRange(arguments, 2, arguments.length));
     MemberSetup setup = MemberSetup.ofThisJvm();
+    if (setup.mode() == Mode.REMOTE) {
+      if (!members.addresses().containsKey(self)) {
+        return new RemoteProposer(members);
+      }
+      members = RemoteProposer.withClientAddresses(members);
+    }
     RaftHost host =
         RaftHost.builder()
             .self(self)
@@ -39,6 +45,9 @@ final class LibraryMember {
             .options(options -> options.applyOnLoop(setup.applyOnLoop()))
             .bootstrap(members, "bench")
             .start();
+    if (setup.mode() == Mode.REMOTE) {
+      return RemoteProposer.serve(host, members);
+    }
     if (setup.mode() == Mode.SESSIONS) {
       return new SessionProposer(host, setup.sessions());
     }

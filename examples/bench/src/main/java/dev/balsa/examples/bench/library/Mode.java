@@ -17,6 +17,8 @@ public enum Mode {
   GROUPS,
   /** Proposes typed commands at the leader, through several sessions in rotation. */
   SESSIONS,
+  /** Proposes typed commands from a fourth process, through one remote client. */
+  REMOTE,
   /** Writes and syncs one payload at a time, without Raft: the floor of a command's latency. */
   FDATASYNC;
 

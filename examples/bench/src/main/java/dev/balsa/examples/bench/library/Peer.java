@@ -15,6 +15,8 @@ import org.jspecify.annotations.NullMarked;
 public enum Peer {
   /** SOFAJRaft. */
   JRAFT("JRaftMember"),
+  /** SOFAJRaft, with the load from a fourth process through its own RPC. */
+  JRAFT_RPC("JRaftRpc"),
   /** Apache Ratis. */
   RATIS("RatisMember"),
   /** Aeron Cluster. */
@@ -66,6 +68,6 @@ public enum Peer {
   /** Its name on the command line and in reports. */
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -61,7 +61,7 @@ final class SessionProposer implements Proposer {
   }
 
   /** Returns each command's index, and has no state. */
-  private static final class Indexes extends TypedStateMachine<byte[], Long, Long> {
+  static final class Indexes extends TypedStateMachine<byte[], Long, Long> {
     Indexes() {
       super(Codec.BYTES, Codec.LONG, Codec.LONG);
     }

@@ -35,8 +35,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class JRaftMember implements Proposer {
   private final Node node;
+  final BoltRpcServer server;
 
-  private JRaftMember(MemberArguments arguments) throws IOException {
+  JRaftMember(MemberArguments arguments) throws IOException {
     Path directory = Files.createDirectories(arguments.directory());
     // Bolt would otherwise log below the user's home directory.
     System.setProperty("logging.path", directory.toString());
@@ -55,7 +56,7 @@ final class JRaftMember implements Proposer {
     options.getRaftOptions().setSyncMeta(true);
 
     // The server that RaftGroupService would create, except that it binds to one address.
-    BoltRpcServer server = new BoltRpcServer(new RpcServer(self.getIp(), self.getPort(), true));
+    server = new BoltRpcServer(new RpcServer(self.getIp(), self.getPort(), true));
     RaftRpcServerFactory.addRaftRequestProcessors(
         server,
         JRaftUtils.createExecutor("raft-rpc-", options.getRaftRpcThreadPoolSize()),

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.bench.library;
+
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.Protocol;
+import dev.balsa.remote.RemoteClient;
+import dev.balsa.remote.RemoteServer;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/** Sends typed commands through a remote client. Each member serves it one port above its own. */
+@NullMarked
+final class RemoteProposer implements Proposer {
+  private static final Protocol<byte[], Long, Long, Long> PROTOCOL =
+      new Protocol<>(Codec.BYTES, Codec.LONG, Codec.LONG, Codec.LONG);
+
+  /** The most that a load may keep outstanding. */
+  private static final int MAX_REQUESTS = 10_000;
+
+  private final RemoteClient<byte[], Long, Long, Long> client;
+
+  RemoteProposer(Members members) {
+    client =
+        RemoteClient.builder(clientAddress(members, 1)).maxRequests(MAX_REQUESTS).build(PROTOCOL);
+  }
+
+  static Members withClientAddresses(Members members) {
+    Members result = members;
+    for (long id : members.addresses().keySet()) {
+      result = result.withClientAddress(id, clientAddress(members, id));
+    }
+    return result;
+  }
+
+  private static String clientAddress(Members members, long id) {
+    String[] peer = Objects.requireNonNull(members.addresses().get(id)).split(":", -1);
+    return peer[0] + ":" + (Integer.parseInt(peer[1]) + 1);
+  }
+
+  /** Starts a member's group and server, which run until the process ends. */
+  static Proposer serve(RaftHost host, Members members) throws IOException {
+    SessionProposer.Indexes machine = new SessionProposer.Indexes();
+    RaftNode<Applied<Long>> node = host.group(1, machine);
+    RemoteServer.of(PROTOCOL, node, machine, (state, query) -> query)
+        .bind(clientAddress(members, host.self().id()))
+        .start();
+    return new GroupProposer(List.of(node));
+  }
+
+  /** Waits until the group has a leader. */
+  @Override
+  public boolean isLeader() {
+    client.propose(new byte[0]).join();
+    return true;
+  }
+
+  @Override
+  public CompletableFuture<?> propose(byte[] command) {
+    return client.propose(command);
+  }
+}
