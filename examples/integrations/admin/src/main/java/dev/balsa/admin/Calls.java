@@ -34,7 +34,7 @@ final class Calls {
   Calls(Endpoints endpoints, long group, Duration timeout) throws InterruptedException {
     this.endpoints = endpoints;
     this.timeout = timeout;
-    this.survey = new Survey(endpoints, group);
+    this.survey = new Survey(endpoints, group, timeout);
   }
 
   Survey survey() {

@@ -5,6 +5,8 @@ import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Target;
+import io.grpc.Status;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,12 +36,18 @@ final class Survey {
 
   private final Endpoints endpoints;
   private final long filter;
+  private boolean hasTimedOut;
 
   /** Asks the seeds, then the other hosts that they name, about one group, or all for 0. */
-  Survey(Endpoints endpoints, long filter) throws InterruptedException {
+  Survey(Endpoints endpoints, long filter, Duration timeout) throws InterruptedException {
     this.endpoints = endpoints;
     this.filter = filter;
-    ask(endpoints.seeds());
+    long start = System.nanoTime();
+    // A slow machine gets the whole timeout, as long as there is no other host to go on with.
+    do {
+      hasTimedOut = false;
+      ask(endpoints.seeds());
+    } while (answered.isEmpty() && hasTimedOut && System.nanoTime() - start < timeout.toNanos());
     if (answered.isEmpty()) {
       throw new AdminException(
           failures.entrySet().stream()
@@ -101,6 +109,7 @@ final class Survey {
                         .computeIfAbsent(group.getId(), id -> new TreeMap<>())
                         .put(report.getId(), group));
       } catch (ExecutionException e) {
+        hasTimedOut |= Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED;
         failures.put(call.getKey(), String.valueOf(AdminException.of(e).getMessage()));
       }
     }

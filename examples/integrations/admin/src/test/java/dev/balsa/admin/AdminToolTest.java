@@ -143,7 +143,6 @@ class AdminToolTest {
     run(0, "transfer 3 --group 7");
     assertThat(column("move 7 --from 3 --to 4 --yes", "result"))
         .containsExactly("moved shard 7 from host 3 to host 4");
-        errors + run(0, "hosts") + run(0, "groups") + run(0, "shards") + run(0, "--help"));
     assertThat(column("members --group 7", "member")).containsExactly("1", "2", "4");
     run(0, "cancel-move 7 --yes");
     run(0, "drain 4 --yes");
@@ -168,7 +167,9 @@ class AdminToolTest {
     terminal.progress(shard.build());
     terminal.progress(shard.build());
     terminal.progress(shard.setPhase("CATCHING_UP").setProblem("slow").build());
-    assertThat(err.toString().lines()).containsExactly("shard 7: JOINING, host 1 to 4", "shard 7: CATCHING_UP, host 1 to 4 (slow)");
+    assertThat(err.toString().lines())
+        .containsExactly(
+            "shard 7: JOINING, host 1 to 4", "shard 7: CATCHING_UP, host 1 to 4 (slow)");
   }
 
   @Test
@@ -208,11 +209,16 @@ class AdminToolTest {
   @Test
   void serverTextStaysTextAndAnUnknownChangeIsNotRepeated() throws Exception {
     String text = "a\n\033[2J\"$1\\%s" + (char) 0x202e;
+    AtomicInteger inspections = new AtomicInteger();
     AtomicInteger removals = new AtomicInteger();
     var fake =
         new AdminGrpc.AdminImplBase() {
           @Override
           public void inspect(Target in, StreamObserver<HostReport> out) {
+            if (inspections.incrementAndGet() == 1) {
+              out.onError(Status.DEADLINE_EXCEEDED.asException()); // a slow seed is asked again
+              return;
+            }
             out.onNext(
                 HostReport.newBuilder()
                     .setId(1)

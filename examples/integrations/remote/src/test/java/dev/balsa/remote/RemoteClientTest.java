@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -65,10 +66,26 @@ class RemoteClientTest extends RemoteFixture {
   }
 
   @Test
-  void eachCommandRunsOnceWhileTheLeaderStops() throws Exception {
-    cluster.start(directory, 3, false, server -> server);
-    var leader = cluster.host(Math.max(1, cluster.host(1).node.status().leader()));
-    var client = client(leader.address);
+  void findsTheLeaderAndRunsEachCommandOnceWhileItStops() throws Exception {
+    AtomicInteger servers = new AtomicInteger();
+    AtomicInteger lastAsked = new AtomicInteger();
+    cluster.start(
+        directory,
+        3,
+        false,
+        server -> {
+          int id = servers.incrementAndGet();
+          return server.authorizer(
+              (caller, action, group) -> {
+                lastAsked.set(id);
+                return true;
+              });
+        });
+    var node = cluster.host(1).node;
+    var client = client(cluster.host(node.status().leader() % 3 + 1).address);
+    TestCluster.await(
+        () -> client.query("total").join() == 0 && lastAsked.get() == node.status().leader());
+    var leader = cluster.host(lastAsked.get());
     List<Long> sums = new ArrayList<>(List.of(client.propose(1L).get().result()));
     loadDuring(client, 0, CompletableFuture.runAsync(leader::stop), sums);
   }
