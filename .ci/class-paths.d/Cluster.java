@@ -83,6 +83,9 @@ public final class Cluster {
       Cluster cluster = new Cluster(Path.of(args[0]), args[i]);
       try {
         cluster.run();
+        if (i == args.length - 1) {
+          RemoteCall.run(cluster.directory.resolve("remote"), freePorts()[0], cluster.certificates);
+        }
       } finally {
         cluster.close();
       }
@@ -166,7 +169,7 @@ public final class Cluster {
     }
   }
 
-  private static void expect(Object expected, Object actual) {
+  static void expect(Object expected, Object actual) {
     if (!expected.equals(actual)) {
       throw new AssertionError("expected " + expected + ", got " + actual);
     }

@@ -4,6 +4,7 @@
 module consumer {
   requires dev.balsa.raft.netty;
   requires dev.balsa.raft.wal;
+  requires dev.balsa.remote;
   requires io.netty.common;
   requires io.netty.transport;
 }

@@ -29,6 +29,11 @@
       <artifactId>raft-transport-netty</artifactId>
       <version>${balsa.version}</version>
     </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-remote</artifactId>
+      <version>${balsa.version}</version>
+    </dependency>
   </dependencies>
   <build>
     <plugins>

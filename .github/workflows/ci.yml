@@ -31,6 +31,6 @@ jobs:
       # SyncCountTest attaches strace to running members, which Ubuntu allows only to their ancestors by default.
       - name: Allow strace to attach
         run: sudo sysctl kernel.yama.ptrace_scope=0
-      # .ci/run fetches Kubernetes and actionlint with it.
+      # .ci/run fetches Kubernetes, grpcurl and actionlint with it.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run --extended

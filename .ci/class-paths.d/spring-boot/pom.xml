@@ -5,7 +5,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>3.5.6</version>
+    <version>3.5.16</version>
     <relativePath/>
   </parent>
   <groupId>consumer</groupId>
@@ -20,6 +20,11 @@
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>raft-transport-netty</artifactId>
+      <version>${balsa.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>balsa-remote</artifactId>
       <version>${balsa.version}</version>
     </dependency>
     <dependency>
