@@ -49,6 +49,11 @@ final class HostFactory {
       throw new PropertyException(
           "balsa.data-dir", "is not set; name a directory that survives restarts");
     }
+    // A properties file keeps these, and the member would start empty below the working directory.
+    require(
+        "\"'~".indexOf(dataDir.charAt(0)) < 0,
+        "balsa.data-dir",
+        dataDir + " starts with a quote or ~; write the plain path");
     directory =
         naming(
             "balsa.data-dir",

@@ -42,6 +42,7 @@ class PropertiesTest extends Applications {
         "balsa.id=4|balsa.id: 4 is not in balsa.members",
         "balsa.data-dir=|balsa.data-dir: is not set",
         "balsa.data-dir=pom.xml|balsa.data-dir:",
+        "balsa.data-dir=\"data\"|starts with a quote",
         "balsa.members=|balsa.members: set either",
         "balsa.members=127.0.0.1:1|balsa.members: not a member",
         "balsa.members=1=127.0.0.1:0|balsa.members:",
