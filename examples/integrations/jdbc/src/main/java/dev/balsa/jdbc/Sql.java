@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -30,6 +31,12 @@ final class Sql implements AutoCloseable {
           "(?i)[\\s(]*(SELECT|INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|VALUES)\\b[^;]*+[;\\s]*");
   private static final Pattern WRITE =
       Pattern.compile("(?i)\\b(INSERT(?!\\s*\\()|UPDATE|DELETE|(MERGE|REPLACE)\\s+INTO)\\b");
+
+  /**
+   * SQLite's NOMEM, IOERR and FULL, which can end the transaction even in a SELECT. H2 does not use
+   * these codes.
+   */
+  private static final Set<Integer> ROLLBACK_CODES = Set.of(7, 10, 13);
 
   final Connection connection;
 
@@ -97,9 +104,8 @@ final class Sql implements AutoCloseable {
       return result;
     } catch (SQLException e) {
       // A write can fail on one member alone, as on a full disk, and can roll back earlier
-      // commands.
-      // So the batch must not commit, even if apply catches the exception.
-      if (WRITE.matcher(keywords(text)).find()) {
+      // commands. So the batch must not commit, even if apply catches the exception.
+      if (ROLLBACK_CODES.contains(e.getErrorCode()) || WRITE.matcher(keywords(text)).find()) {
         fail(e);
       }
       throw new IllegalStateException("cannot run " + text + ": " + e.getMessage(), e);
@@ -181,7 +187,8 @@ final class Sql implements AutoCloseable {
   private void requireIntact() {
     if (failure != null) {
       throw new IllegalStateException(
-          "an earlier write failed; correct the cause and restart the group: " + failure, failure);
+          "an earlier statement failed; correct the cause and restart the group: " + failure,
+          failure);
     }
   }
 

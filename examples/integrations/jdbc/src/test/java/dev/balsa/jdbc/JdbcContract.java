@@ -136,7 +136,8 @@ abstract class JdbcContract extends MachineContract<JdbcContract.Machine> {
       machine.update(INSERT, 1);
       machine.commit(1);
       assertThatThrownBy(() -> machine.update(INSERT, 1)).hasMessageContaining(INSERT);
-      assertThatThrownBy(() -> machine.commit(2)).hasMessageContaining("an earlier write failed");
+      assertThatThrownBy(() -> machine.commit(2))
+          .hasMessageContaining("an earlier statement failed");
     }
   }
 

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
 class SqliteTest extends JdbcContract {
   SqliteTest() {
@@ -41,6 +44,31 @@ class SqliteTest extends JdbcContract {
       Files.writeString(root.resolve("files/state.sqlite"), "no database".repeat(1_000));
       assertThatThrownBy(checkpoint::write).hasMessageContaining("cannot write");
       checkpoint.release();
+    }
+  }
+
+  @Test
+  void aSelectThatMayHaveEndedTheTransactionRefusesLaterWrites() throws Exception {
+    for (var code :
+        List.of(
+            SQLiteErrorCode.SQLITE_IOERR_WRITE,
+            SQLiteErrorCode.SQLITE_FULL,
+            SQLiteErrorCode.SQLITE_NOMEM)) {
+      try (var machine = open(code.name(), "CREATE TABLE t (id BIGINT)")) {
+        assertThatThrownBy(() -> machine.query("SELECT missing FROM t", row -> 0))
+            .hasMessageContaining("no such column");
+        machine.update("INSERT INTO t VALUES (1)");
+        RowMapper<Long> failing =
+            row -> {
+              throw new SQLiteException("injected", code);
+            };
+        assertThatThrownBy(() -> machine.query("SELECT id FROM t", failing))
+            .hasMessageContaining("injected");
+        assertThatThrownBy(() -> machine.update("INSERT INTO t VALUES (2)"))
+            .hasMessageContaining("an earlier statement failed");
+        assertThatThrownBy(() -> machine.commit(1))
+            .hasMessageContaining("an earlier statement failed");
+      }
     }
   }
 }
