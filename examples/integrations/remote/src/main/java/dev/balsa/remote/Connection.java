@@ -30,12 +30,20 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Connection implements StreamObserver<ResponseBatch> {
-  private record Attempt(PendingCall call, Consumer<Response> done, long startNanos) {}
+  /** With this much unanswered, calls wait here, where a failure is still a definite refusal. */
+  private static final int MAX_SENT_BYTES = 16 << 20;
+
+  /** How many attempt timeouts one request may take on a host that answers others. */
+  private static final int STUCK_TIMEOUTS = 3;
+
+  private record Attempt(PendingCall call, Consumer<Response> done) {}
+
+  private record Sent(Attempt attempt, long nanos) {}
 
   private final String address;
   private final Hosts hosts;
   private final Queue<Attempt> unsent = new ArrayDeque<>();
-  private final Map<Long, Attempt> sent = new LinkedHashMap<>();
+  private final Map<Long, Sent> sent = new LinkedHashMap<>();
   final long startNanos = System.nanoTime();
   private @Nullable ManagedChannel channel;
   private @Nullable StreamObserver<RequestBatch> out;
@@ -44,6 +52,8 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private int maxMessageBytes;
 
   private long lastId;
+  private long sentBytes;
+  private long receivedNanos = startNanos;
   private boolean isClosed;
 
   Connection(String address, Hosts hosts) {
@@ -84,16 +94,20 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (unsent.isEmpty()) {
       Wire.post(hosts.loop, this::flush);
     }
-    unsent.add(new Attempt(call, done, System.nanoTime()));
+    unsent.add(new Attempt(call, done));
+  }
+
+  private boolean canSend() {
+    return isReady() && !unsent.isEmpty() && sentBytes < MAX_SENT_BYTES;
   }
 
   private void flush() {
-    while (isReady() && !unsent.isEmpty()) {
+    while (canSend()) {
       RequestBatch.Builder batch = RequestBatch.newBuilder();
       int bytes = 0;
-      while (!unsent.isEmpty() && batch.getRequestsCount() < Wire.MAX_BATCH) {
+      while (canSend() && batch.getRequestsCount() < Wire.MAX_BATCH) {
         PendingCall call = unsent.element().call();
-        int size = call.request.getCommand().size() + call.request.getQuery().size();
+        int size = call.payloadBytes();
         if (call.result.isDone()) {
           unsent.remove(); // it may have been reported as refused, so it must never be sent
         } else if (size > maxMessageBytes) {
@@ -105,7 +119,8 @@ final class Connection implements StreamObserver<ResponseBatch> {
         } else {
           bytes += size;
           call.isSent = true;
-          sent.put(++lastId, unsent.remove());
+          sentBytes += size;
+          sent.put(++lastId, new Sent(unsent.remove(), System.nanoTime()));
           batch.addRequests(call.request.setId(lastId));
         }
       }
@@ -119,18 +134,31 @@ final class Connection implements StreamObserver<ResponseBatch> {
   }
 
   private void receive(ResponseBatch batch) {
+    if (isClosed) {
+      return;
+    }
+    // Another service may have taken over a host's address. It must get no request.
+    String mismatch = hosts.identify(batch.getFoundingId());
+    if (mismatch != null) {
+      close(mismatch);
+      return;
+    }
+    receivedNanos = System.nanoTime();
     if (batch.getHostsCount() > 0) {
       hosts.learn(batch.getHostsList());
     }
     for (Response response : batch.getResponsesList()) {
-      Attempt attempt = sent.remove(response.getId());
-      if (attempt != null) {
-        attempt.done().accept(response);
+      Sent answered = sent.remove(response.getId());
+      if (answered != null) {
+        sentBytes -= answered.attempt().call().payloadBytes();
+        answered.attempt().done().accept(response);
       }
     }
     if (maxMessageBytes == 0) {
       maxMessageBytes = batch.getMaxMessageBytes();
-      flush();
+    }
+    if (canSend()) {
+      Wire.post(hosts.loop, this::flush);
     }
   }
 
@@ -146,12 +174,14 @@ final class Connection implements StreamObserver<ResponseBatch> {
     Wire.post(hosts.loop, () -> close("the server ended the connection"));
   }
 
-  void closeIfSilent(Duration timeout) {
+  void closeIfSilent(Duration timeout, long nowNanos) {
     if (isClosed || (isReady() && sent.isEmpty())) {
       return;
     }
-    long since = isReady() ? sent.values().iterator().next().startNanos() : startNanos;
-    if (System.nanoTime() - since > timeout.toNanos()) {
+    long waited = nowNanos - (isReady() ? sent.values().iterator().next().nanos() : startNanos);
+    // One slow shard must not cost the others their connection.
+    if (Math.min(waited, nowNanos - receivedNanos) > timeout.toNanos()
+        || waited > STUCK_TIMEOUTS * timeout.toNanos()) {
       close("no response within attemptTimeout=" + timeout.toMillis() + " ms");
     }
   }
@@ -172,7 +202,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
       channel.shutdownNow();
     }
     Failure unknown = Failures.unknown("UNREACHABLE", detail);
-    sent.values().forEach(attempt -> fail(attempt, unknown));
+    sent.values().forEach(each -> fail(each.attempt(), unknown));
     sent.clear();
     Failure refused = Failures.refused("UNREACHABLE", detail);
     unsent.forEach(attempt -> fail(attempt, refused));

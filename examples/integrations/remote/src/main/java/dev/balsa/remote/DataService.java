@@ -126,7 +126,7 @@ final class DataService extends DataGrpc.DataImplBase {
             : Failures.unknown("RESULT_UNREADABLE", "the command was applied, but " + problem));
   }
 
-  private static Response failed(long id, Failure failure) {
+  static Response failed(long id, Failure failure) {
     return Response.newBuilder().setId(id).setFailure(failure).build();
   }
 }

@@ -29,6 +29,7 @@ final class Hosts {
   private final boolean isPlaintext;
   private final Map<String, Connection> connections = new HashMap<>();
   private List<String> known;
+  private long foundingId;
 
   Hosts(List<String> seeds, @Nullable ChannelCredentials tls, boolean isPlaintext) {
     seeds.forEach(seed -> check(seed, tls != null, isPlaintext));
@@ -57,6 +58,23 @@ final class Hosts {
     } catch (IllegalArgumentException e) {
       return false;
     }
+  }
+
+  /**
+   * Keeps the first founding id other than 0. Returns why a host with this one is unusable, or
+   * null.
+   */
+  @Nullable String identify(long id) {
+    if (foundingId == 0) {
+      foundingId = id;
+    }
+    if (id == foundingId) {
+      return null;
+    }
+    return id == 0
+        ? "it has not joined the cluster yet"
+        : "it belongs to another cluster (founding id %016x, not %016x); a cluster that was founded again needs a new client"
+            .formatted(id, foundingId);
   }
 
   void learn(List<String> addresses) {
@@ -98,7 +116,7 @@ final class Hosts {
 
   void expire(Duration attemptTimeout) {
     List.copyOf(connections.values())
-        .forEach(connection -> connection.closeIfSilent(attemptTimeout));
+        .forEach(connection -> connection.closeIfSilent(attemptTimeout, System.nanoTime()));
     connections
         .values()
         .removeIf(

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
@@ -62,6 +64,13 @@ record LocalGroups(RaftNode<?> main, @Nullable RaftHost host, @Nullable Shards<?
           "this service has one group and no shards; add, promote and remove members instead");
     }
     return shards;
+  }
+
+  /** Identifies the cluster. It is 0 until committed, because another leader could replace it. */
+  long foundingId() {
+    Status status = main.status();
+    Founding founding = status.membership().founding();
+    return status.hardState().commit() >= founding.index() ? founding.id() : 0;
   }
 
   Membership hosts() {

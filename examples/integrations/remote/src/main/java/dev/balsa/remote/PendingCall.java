@@ -28,6 +28,10 @@ final class PendingCall {
     this.request = request;
   }
 
+  int payloadBytes() {
+    return request.getCommand().size() + request.getQuery().size();
+  }
+
   /**
    * The outcome of the whole call. A refusal speaks only for the last attempt, and only commands
    * have effects.

@@ -296,8 +296,9 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     }
 
     /**
-     * How long a host may take to connect or respond before the client uses another; 1 ms to 1 day,
-     * by default 10 s. Keep it above the servers' {@code requestTimeout}.
+     * How long a host may take to connect, or leave all requests unanswered, before the client uses
+     * another; 1 ms to 1 day, by default 10 s. Keep it above the servers' {@code requestTimeout}.
+     * While the host answers others, one request may take three times as long.
      */
     public Builder attemptTimeout(Duration time) {
       attemptTimeout = checked("attemptTimeout", time);

@@ -138,7 +138,7 @@ public final class RemoteServer implements AutoCloseable {
     private int maxConnections = 1024;
     private int maxRequests = 8192;
 
-    private Builder(LocalGroups groups, @Nullable TypedCalls<?, ?, ?, ?, ?> calls) {
+    Builder(LocalGroups groups, @Nullable TypedCalls<?, ?, ?, ?, ?> calls) {
       this.groups = groups;
       this.calls = calls;
     }

@@ -54,6 +54,7 @@ final class Reports {
     HostReport.Builder report =
         HostReport.newBuilder()
             .setId(main.self().id())
+            .setFoundingId(groups.foundingId())
             .setSharded(host != null)
             .setMainGroup(main.group())
             .setSupportedFeatureLevel(RaftHost.supportedFeatureLevel())

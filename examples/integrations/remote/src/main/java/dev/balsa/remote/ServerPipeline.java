@@ -10,6 +10,7 @@ import dev.balsa.remote.proto.ResponseBatch;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -26,13 +27,19 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ServerPipeline implements StreamObserver<RequestBatch> {
+  private static final int MAX_UNSENT_BYTES = 32 << 20;
+
+  private record Finished(long id, boolean isQuery, Supplier<Response> response) {}
+
   private final DataService service;
   private final Caller caller;
   private final ServerCallStreamObserver<ResponseBatch> out;
   private final Executor loop;
-  private final Queue<Supplier<Response>> ready = new ConcurrentLinkedQueue<>();
+  private final Queue<Finished> ready = new ConcurrentLinkedQueue<>();
+  private final Queue<Response> unsent = new ArrayDeque<>();
   private final AtomicBoolean isFlushDue = new AtomicBoolean();
   private @Nullable EntryId announcedHosts;
+  private long unsentBytes;
   private int unanswered;
   private boolean isReading;
   private boolean isInputOver;
@@ -80,7 +87,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
           caller,
           request,
           response -> {
-            ready.add(response);
+            ready.add(new Finished(request.getId(), request.hasQuery(), response));
             flushSoon();
           });
     }
@@ -111,9 +118,11 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
   private void flush() {
     isFlushDue.set(false);
     if (isClosed) {
+      ready.clear();
       return;
     }
-    while (out.isReady() && (announcedHosts == null || !ready.isEmpty())) {
+    encodeReady();
+    while (out.isReady() && (announcedHosts == null || !unsent.isEmpty())) {
       out.onNext(nextBatch());
     }
     if (isInputOver && unanswered == 0) {
@@ -125,16 +134,37 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     }
   }
 
+  private void encodeReady() {
+    while (!ready.isEmpty()) {
+      Finished next = ready.remove();
+      // Answers for a slow reader must not fill the heap. Only a query can be refused after it ran.
+      Response response =
+          next.isQuery() && unsentBytes >= MAX_UNSENT_BYTES
+              ? DataService.failed(
+                  next.id(),
+                  Failures.refused(
+                      "OVERLOADED",
+                      "%s bytes of responses wait for this client (at most %s); send fewer queries at once"
+                          .formatted(unsentBytes, MAX_UNSENT_BYTES)))
+              : next.response().get();
+      unsentBytes += response.getSerializedSize();
+      unsent.add(response);
+    }
+  }
+
   private ResponseBatch nextBatch() {
     ResponseBatch.Builder batch =
-        ResponseBatch.newBuilder().setMaxMessageBytes(service.maxMessageBytes);
+        ResponseBatch.newBuilder()
+            .setMaxMessageBytes(service.maxMessageBytes)
+            .setFoundingId(service.groups.foundingId());
     Membership hosts = service.groups.hosts();
     if (!hosts.id().equals(announcedHosts)) {
       announcedHosts = hosts.id();
       hosts.members().forEach(host -> host.clientAddress().ifPresent(batch::addHosts));
     }
-    for (int bytes = 0; bytes < Wire.RESPONSE_BATCH_BYTES && !ready.isEmpty(); unanswered--) {
-      Response response = ready.remove().get();
+    for (int bytes = 0; bytes < Wire.RESPONSE_BATCH_BYTES && !unsent.isEmpty(); unanswered--) {
+      Response response = unsent.remove();
+      unsentBytes -= response.getSerializedSize();
       bytes += response.getSerializedSize();
       batch.addResponses(response);
     }

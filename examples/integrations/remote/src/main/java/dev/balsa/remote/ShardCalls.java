@@ -27,6 +27,14 @@ final class ShardCalls {
 
   private static final long MAX_PAUSE_MILLIS = 500;
 
+  /**
+   * What an idle session may keep: the default 10,000 sessions then fit into the table's 64 MiB.
+   */
+  private static final int MAX_IDLE_BYTES = 4 << 10;
+
+  private static final int RESULT_OVERHEAD_BYTES = 64;
+  private static final Duration IDLE = Duration.ofSeconds(2);
+
   private final long shard;
   private final Hosts hosts;
   private final ShardRoute route;
@@ -42,6 +50,11 @@ final class ShardCalls {
 
   private long session;
   private long lastSequence;
+
+  /** An upper estimate of this session's results in the shard's session table. */
+  private long retainedBytes;
+
+  private long lastResultNanos;
   private boolean isOpening;
   private @Nullable Failure lastFailure;
 
@@ -109,6 +122,12 @@ final class ShardCalls {
       route.onSuccess(response.getLeader());
       if (call.request.hasOpenSession()) {
         session = response.getSession();
+      } else if (isInSession(call)) {
+        if (call.request.getAcknowledged() == lastSequence - 1) {
+          retainedBytes = 0;
+        }
+        retainedBytes += RESULT_OVERHEAD_BYTES + response.getValue().size();
+        lastResultNanos = System.nanoTime();
       }
       end(call, response);
     }
@@ -119,9 +138,7 @@ final class ShardCalls {
     call.maybeApplied |= failure.getOutcome() != Failure.Outcome.REFUSED;
     boolean hasExpired = failure.getReason().equals("SESSION_EXPIRED");
     if (isInSession(call) && (hasExpired || failure.getReason().equals("DELETED"))) {
-      session = 0;
-      lastSequence = 0;
-      unacknowledged.clear();
+      forgetSession();
     }
     // A new session would not recognize a command that the old one has applied.
     if (hasExpired && !call.maybeApplied) {
@@ -130,13 +147,40 @@ final class ShardCalls {
     } else if (failure.getRetryable()) {
       lastFailure = failure;
       long pause = Math.min(MAX_PAUSE_MILLIS, 5L << Math.min(call.retries++, 10));
-      var unused = hosts.loop.schedule(() -> send(call), pause, TimeUnit.MILLISECONDS);
+      Runnable retry = () -> send(call);
+      // Later results may fill the table, and this number keeps them from being acknowledged.
+      // Only a command that cannot have run may take a new one.
+      if (isTableFull(failure) && isInSession(call) && !call.maybeApplied) {
+        unacknowledged.remove(call.request.getSequence());
+        call.request.clearSession();
+        retry = () -> requeue(call);
+      }
+      var unused = hosts.loop.schedule(retry, pause, TimeUnit.MILLISECONDS);
     } else {
       end(call, call.failed(failure));
       if (call.request.hasOpenSession()) {
         List.copyOf(waiting).forEach(command -> end(command, command.failed(failure)));
       }
     }
+  }
+
+  /** Not {@code maxUnacknowledged}, which a higher sequence number would exceed even more. */
+  private static boolean isTableFull(Failure failure) {
+    return failure.getReason().equals("LIMIT_REACHED") && failure.getDetail().contains("maxBytes=");
+  }
+
+  private void requeue(PendingCall call) {
+    if (!call.result.isDone()) {
+      waiting.add(call);
+      sendWaiting();
+    }
+  }
+
+  private void forgetSession() {
+    session = 0;
+    lastSequence = 0;
+    retainedBytes = 0;
+    unacknowledged.clear();
   }
 
   private void end(PendingCall call, Response response) {
@@ -150,7 +194,7 @@ final class ShardCalls {
     call.result.complete(response);
   }
 
-  /** Ends the calls whose time is over. */
+  /** Ends the calls whose time is over, and an idle session that holds large results. */
   void expire(Duration timeout) {
     while (!calls.isEmpty()) {
       PendingCall oldest = calls.iterator().next();
@@ -170,6 +214,12 @@ final class ShardCalls {
                   .build()));
     }
     sendWaiting();
+    // Only a later command acknowledges results, so they would stay for the session's time to live.
+    if (retainedBytes > MAX_IDLE_BYTES
+        && unacknowledged.isEmpty()
+        && System.nanoTime() - lastResultNanos > IDLE.toNanos()) {
+      var unused = closeSession();
+    }
   }
 
   boolean isUnused() {
@@ -184,11 +234,13 @@ final class ShardCalls {
   /** Ends all calls, then the session. */
   CompletableFuture<?> close() {
     abort();
-    if (session == 0) {
-      return CompletableFuture.completedFuture(true);
-    }
+    return session == 0 ? CompletableFuture.completedFuture(true) : closeSession();
+  }
+
+  private CompletableFuture<?> closeSession() {
     PendingCall call =
         new PendingCall(Request.newBuilder().setShard(shard).setCloseSession(session));
+    forgetSession();
     start(call);
     return call.result;
   }

@@ -19,8 +19,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one attempt of a request on the local replica. A reply is encoded only when it is sent: not
- * on the apply thread, and not for a client that has stopped reading.
+ * Runs one attempt of a request on the local replica. A reply is encoded later, so that the apply
+ * thread does not do it.
  */
 @NullMarked
 record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.TestCluster.Total;
 import java.time.Duration;
@@ -183,5 +184,66 @@ class RemoteClientTest extends RemoteFixture {
     gate.complete(true);
     TestCluster.await(nested::isDone);
     assertThatThrownBy(nested::get).hasMessageContaining("would deadlock");
+  }
+
+  @Test
+  void idleClientFreesItsResults() throws Exception {
+    var host = single(server -> server);
+    var idle = client(host.address);
+    for (var call : Stream.generate(() -> idle.propose(1L)).limit(500).toList()) {
+      call.get();
+    }
+    TypedClient.of(Codec.LONG, host.node)
+        .changeLimits(SessionLimits.DEFAULT.withMaxBytes(4096))
+        .get();
+    assertThat(client(host.address).propose(1L).get().result()).isEqualTo(501);
+    assertThat(idle.propose(1L).get().result()).isEqualTo(502);
+  }
+
+  @Test
+  void anotherClusterAtAKnownAddressGetsNoCommand() throws Exception {
+    var host = single(server -> server);
+    var other =
+        closing(new TestCluster())
+            .start(directory.resolve("other"), 1, false, server -> server)
+            .host(1);
+    var client = client(RemoteClient.builder(host.address).timeout(Duration.ofSeconds(1)));
+    TestCluster.await(() -> client.query("total").handle((sum, e) -> e == null).join());
+    host.server.close();
+    closing(other.builder().bind(host.address).start());
+    TestCluster.await(
+        () ->
+            client
+                .propose(1L)
+                .handle((sum, e) -> e == null || e.toString().contains("another cluster"))
+                .join());
+    assertThat(other.machine.total).isZero();
+  }
+
+  @Test
+  void refusedCommandIsNotBlockedByLaterResults() throws Exception {
+    var host = single(server -> server);
+    var local = TypedClient.of(Codec.LONG, host.node);
+    local.changeLimits(SessionLimits.DEFAULT.withMaxBytes(4096)).get();
+    host.server.close();
+    // Refuses the first command once, so that later ones fill the table before its retry.
+    AtomicInteger requests = new AtomicInteger();
+    var replica = CompletableFuture.completedFuture(new Shards.Replica<>(host.node, host.machine));
+    var calls =
+        new TypedCalls<Long, Long, String, Long, Total>(
+            TestCluster.PROTOCOL,
+            new LocalGroups(host.node, null, null),
+            shard ->
+                requests.incrementAndGet() == 2
+                    ? CompletableFuture.failedFuture(
+                        new RemoteRefusedException("OVERLOADED", "injected"))
+                    : replica,
+            Total::answer);
+    closing(new RemoteServer.Builder(calls.groups(), calls).bind(host.address).start());
+    var client = client(host.address);
+    for (var call : Stream.generate(() -> client.propose(1L)).limit(150).toList()) {
+      call.get();
+    }
+    assertThat(host.machine.total).isEqualTo(150);
   }
 }

@@ -117,6 +117,7 @@ public final class TestCluster implements AutoCloseable {
           () ->
               main.status().leader() != 0
                   && main.status().membership().isBound()
+                  && new LocalGroups(main, null, null).foundingId() != 0
                   && main.status().membership().featureLevel() >= 2);
     }
     return this;

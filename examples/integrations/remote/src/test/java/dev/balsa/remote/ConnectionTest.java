@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.ResponseBatch;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The server's responses are dropped, and each test supplies its own. */
+class ConnectionTest extends RemoteFixture {
+  private Hosts hosts;
+  private Connection connection;
+
+  @BeforeEach
+  void connect() throws Exception {
+    Relay relay = closing(new Relay(single(server -> server).server.port()));
+    hosts = new Hosts(List.of(relay.address()), null, false);
+    onLoop(() -> connection = hosts.connect(relay.address()));
+    send(1).result.get();
+    relay.dropsResponses = true;
+  }
+
+  @AfterEach
+  void disconnect() {
+    onLoop(hosts::close);
+    var unused = hosts.loop.parent().shutdownGracefully(50, 1000, TimeUnit.MILLISECONDS);
+  }
+
+  /** Also waits for the flush that the task causes. */
+  private void onLoop(Runnable task) {
+    for (Runnable step : List.<Runnable>of(task, () -> {})) {
+      var unused = hosts.loop.submit(step).syncUninterruptibly();
+    }
+  }
+
+  private PendingCall send(int bytes) {
+    var call =
+        new PendingCall(Request.newBuilder().setCommand(ByteString.copyFrom(new byte[bytes])));
+    onLoop(() -> connection.send(call, call.result::complete));
+    return call;
+  }
+
+  private void respond(long id) {
+    connection.onNext(
+        ResponseBatch.newBuilder()
+            .setFoundingId(cluster.host(1).node.status().membership().founding().id())
+            .addResponses(Response.newBuilder().setId(id))
+            .build());
+    onLoop(() -> {});
+  }
+
+  @Test
+  void callsBeyondTheByteLimitWaitAndStayRefusable() throws Exception {
+    var calls = Stream.generate(() -> send(4 << 20)).limit(6).toList();
+    assertThat(calls.stream().filter(call -> call.isSent).count()).isEqualTo(4);
+    respond(2);
+    onLoop(hosts::close);
+    assertThat(calls.get(4).result.get().getFailure().getOutcome())
+        .isEqualTo(Failure.Outcome.UNKNOWN);
+    assertThat(calls.get(5).result.get().getFailure().getOutcome())
+        .isEqualTo(Failure.Outcome.REFUSED);
+  }
+
+  @Test
+  void slowRequestClosesAnAnsweringConnectionOnlyWhenStuck() {
+    send(1);
+    send(1);
+    long now = System.nanoTime();
+    respond(3);
+    Duration timeout = Duration.ofHours(1);
+    onLoop(() -> connection.closeIfSilent(timeout, now + timeout.toNanos()));
+    assertThat(connection.isClosed()).isFalse();
+    onLoop(() -> connection.closeIfSilent(Duration.ofNanos(1), now));
+    assertThat(connection.isClosed()).isTrue();
+  }
+}
