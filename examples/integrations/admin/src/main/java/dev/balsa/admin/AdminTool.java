@@ -361,8 +361,9 @@ public final class AdminTool {
       name = "raise-level",
       description =
           "Raise each group's feature level. Older releases of Balsa cannot run it afterwards.")
-  void raiseLevel(@Mixin Group group) throws InterruptedException {
+  void raiseLevel(@Mixin Group group) throws InterruptedException, IOException {
     Calls calls = connect(group.id);
+    terminal.confirm("raises the feature level, which rules out a rollback to an older release");
     for (long id : calls.survey().replicas.keySet()) {
       calls.onLeader(id, stub -> stub.raiseFeatureLevel(target(id, 0)));
       terminal.progress("group " + id, "raised");
@@ -373,10 +374,12 @@ public final class AdminTool {
   @Command(
       name = "raise-version",
       description = "Raise the application version. Older code cannot run the service afterwards.")
-  void raiseVersion(@Parameters(paramLabel = "VERSION") int version) throws InterruptedException {
-    connect(0)
-        .onAny(
-            0, stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
+  void raiseVersion(@Parameters(paramLabel = "VERSION") int version)
+      throws InterruptedException, IOException {
+    Calls calls = connect(0);
+    terminal.confirm("raises the application version to " + version + ", which cannot be undone");
+    calls.onAny(
+        0, stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
     terminal.done("the application version is " + version);
   }
 }

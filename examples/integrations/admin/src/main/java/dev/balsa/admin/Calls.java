@@ -31,6 +31,9 @@ final class Calls {
   private final Duration timeout;
   private Survey survey;
 
+  /** Whether the next failure starts the time for retries. */
+  private boolean isHealthy;
+
   Calls(Endpoints endpoints, long group, Duration timeout) throws InterruptedException {
     this.endpoints = endpoints;
     this.timeout = timeout;
@@ -75,9 +78,12 @@ final class Calls {
         number -> {
           Survey.Host host = survey.any(number, avoided);
           Future<Empty> call = rpc.start(endpoints.stub(host.address()));
+          long start = System.nanoTime();
           while (true) {
             try {
               progress.accept(timed(host).getPlacement(Empty.getDefaultInstance()).get());
+              // An attempt that has worked for so long has overcome the earlier failures.
+              isHealthy |= System.nanoTime() - start > timeout.toNanos();
             } catch (ExecutionException e) {
               // The call itself reports what has failed.
             }
@@ -113,6 +119,7 @@ final class Calls {
   private <T> T retry(boolean isRepeatable, Attempt<T> attempt) throws InterruptedException {
     boolean isUnknown = false;
     long firstFailure = 0;
+    isHealthy = true;
     for (int number = 0; ; number++) {
       AdminException failure;
       try {
@@ -127,7 +134,8 @@ final class Calls {
       }
       // A later refusal says nothing about an earlier attempt.
       isUnknown |= failure.isUnknown;
-      if (number == 0) {
+      if (isHealthy) {
+        isHealthy = false;
         firstFailure = System.nanoTime();
       }
       if (!failure.isRetryable

@@ -38,6 +38,11 @@ final class Survey {
   private final long filter;
   private boolean hasTimedOut;
 
+  /** The first that a host has reported, or 0. */
+  private long foundingId;
+
+  private boolean hasMetOtherCluster;
+
   /** Asks the seeds, then the other hosts that they name, about one group, or all for 0. */
   Survey(Endpoints endpoints, long filter, Duration timeout) throws InterruptedException {
     this.endpoints = endpoints;
@@ -48,7 +53,8 @@ final class Survey {
       hasTimedOut = false;
       ask(endpoints.seeds());
     } while (answered.isEmpty() && hasTimedOut && System.nanoTime() - start < timeout.toNanos());
-    if (answered.isEmpty()) {
+    // Seeds of two clusters leave it open which one the operator means.
+    if (answered.isEmpty() || hasMetOtherCluster) {
       throw new AdminException(
           failures.entrySet().stream()
               .map(each -> each.getKey() + ": " + each.getValue())
@@ -61,6 +67,7 @@ final class Survey {
   Survey(Survey earlier) throws InterruptedException {
     this.endpoints = earlier.endpoints;
     this.filter = earlier.filter;
+    this.foundingId = earlier.foundingId;
     ask(earlier.answered.values().stream().map(Host::address).toList());
     if (answered.isEmpty()) {
       throw new AdminException("no host answers any more; check that they run", false, true);
@@ -100,6 +107,18 @@ final class Survey {
     for (var call : calls.entrySet()) {
       try {
         HostReport report = call.getValue().get();
+        if (foundingId == 0) {
+          foundingId = report.getFoundingId();
+        }
+        // Host ids repeat between clusters, so a command could go to the wrong one.
+        if (report.getFoundingId() != 0 && report.getFoundingId() != foundingId) {
+          hasMetOtherCluster = true;
+          failures.put(
+              call.getKey(),
+              "it belongs to another cluster (founding id %016x, not %016x); check --endpoints and the client addresses"
+                  .formatted(report.getFoundingId(), foundingId));
+          continue;
+        }
         answered.put(report.getId(), new Host(call.getKey(), report));
         report
             .getGroupsList()

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonParser;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.RemoteClient;
@@ -16,6 +17,7 @@ import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.RepairReport;
 import dev.balsa.remote.proto.ShardReport;
 import dev.balsa.remote.proto.Target;
@@ -103,10 +105,12 @@ class AdminToolTest {
     run(0, "add 4 " + joiner.peerAddress + " --client-address " + joiner.address);
     assertThat(column("groups", "learners")).containsExactly("[4]");
     run(0, "promote 4");
-    assertThat(column("raise-level", "level"))
+    fails(1, "raise-level", "not confirmed");
+    fails(1, "raise-version 2", "not confirmed");
+    assertThat(column("raise-level --yes", "level"))
         .containsExactly("" + RaftHost.supportedFeatureLevel());
-    fails(1, "raise-version 3", "supports only");
-    run(0, "raise-version 2");
+    fails(1, "raise-version 3 --yes", "supports only");
+    run(0, "raise-version 2 --yes");
     TestCluster.await(() -> column("groups", "version").equals(List.of("2")));
     assertThat(column("snapshot", "host")).containsExactly("1", "2", "3", "4");
     fails(1, "snapshot --host 9", "no running replica");
@@ -152,9 +156,9 @@ class AdminToolTest {
     assertThat(column("hosts", "draining")).containsOnly("false");
     run(0, "remove 4 --yes");
     assertThat(column("hosts", "host")).containsExactly("1", "2", "3");
-    run(0, "raise-version 2");
+    run(0, "raise-version 2 --yes");
     assertThat(column("shards", "version")).containsExactly("2");
-    assertThat(column("raise-level", "group")).hasSize(2);
+    assertThat(column("raise-level --yes", "group")).hasSize(2);
     run(0, "delete 7 --yes");
     assertThat(column("shards", "shard")).isEmpty();
   }
@@ -196,12 +200,12 @@ class AdminToolTest {
       fails(2, "hosts --key k --endpoints " + server.address(), "TLS needs all of");
       fails(1, "raise-version 2 --endpoints " + server.address(), "TLS options");
       options = as.apply(new TestCa(directory).pem("CN=ops"));
-      fails(1, "raise-version 2", "TLS options");
+      fails(1, "raise-version 2 --yes", "TLS options");
       options = as.apply(ca.pem("CN=alice"));
-      fails(1, "raise-version 2", "does not allow ADMINISTER to CN=alice");
+      fails(1, "raise-version 2 --yes", "does not allow ADMINISTER to CN=alice");
       assertThat(column("groups", "version")).containsExactly("1");
       options = as.apply(ca.pem("CN=ops"));
-      run(0, "raise-version 2");
+      run(0, "raise-version 2 --yes");
       assertThat(node.applicationVersion()).isEqualTo(2);
     }
   }
@@ -254,6 +258,81 @@ class AdminToolTest {
       fails(3, "--yes remove 2", "outcome is unknown");
       assertThat(errors).hasLineCount(2).matches("[ -~\r\n]*");
       assertThat(removals).hasValue(1);
+    } finally {
+      server.shutdownNow();
+    }
+  }
+
+  @Test
+  void hostsOfAnotherClusterAreNotUsed() throws Exception {
+    var host =
+        cluster
+            .start(directory, 1, false, server -> server.authorizer(Authorizer.ALLOW_ALL))
+            .host(1);
+    try (var second = new TestCluster()) {
+      var other =
+          second
+              .start(
+                  directory.resolve("other"),
+                  1,
+                  false,
+                  server -> server.authorizer(Authorizer.ALLOW_ALL))
+              .host(1);
+      fails(
+          1,
+          "raise-version 2 --yes --endpoints " + host.address + "," + other.address,
+          "another cluster");
+      options = List.of("--endpoints", host.address);
+      run(0, "add 2 " + FreePorts.address() + " --client-address " + other.address);
+      assertThat(column("snapshot", "host")).containsExactly("1");
+      assertThat(errors).contains("another cluster");
+      assertThat(other.node.applicationVersion()).isEqualTo(1);
+    }
+  }
+
+  @Test
+  void longDrainSurvivesASecondFailure() throws Exception {
+    var fake =
+        new AdminGrpc.AdminImplBase() {
+          private int drains;
+          private int polls;
+          private StreamObserver<Empty> running;
+
+          @Override
+          public void inspect(Target in, StreamObserver<HostReport> out) {
+            out.onNext(HostReport.newBuilder().setId(1).build());
+            out.onCompleted();
+          }
+
+          @Override
+          public synchronized void drain(Target in, StreamObserver<Empty> out) {
+            switch (++drains) {
+              case 1 -> out.onError(Status.UNAVAILABLE.asException());
+              case 2 -> running = out;
+              default -> {
+                out.onNext(Empty.getDefaultInstance());
+                out.onCompleted();
+              }
+            }
+          }
+
+          @Override
+          public synchronized void getPlacement(Empty in, StreamObserver<Placement> out) {
+            // Polls are at least 250 ms apart, so this is after the timeout.
+            if (running != null && ++polls == 8) {
+              running.onError(Status.UNAVAILABLE.asException());
+            }
+            out.onNext(Placement.getDefaultInstance());
+            out.onCompleted();
+          }
+        };
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(fake)
+            .build()
+            .start();
+    try {
+      run(0, "drain 1 --yes --timeout 1 --endpoints 127.0.0.1:" + server.getPort());
     } finally {
       server.shutdownNow();
     }
