@@ -134,7 +134,7 @@ public final class BalsaAutoConfiguration {
 
     @Bean
     HostHealth balsaGroupHealth(RaftHost host, RaftNode<?> balsaNode) {
-      return new HostHealth(host, balsaNode);
+      return new HostHealth(host, balsaNode, null, HostHealth.PATIENCE);
     }
   }
 
@@ -163,7 +163,7 @@ public final class BalsaAutoConfiguration {
 
     @Bean
     HostHealth balsaShardsHealth(RaftHost host, Shards<?, ?, ?> shards) {
-      return new HostHealth(host, shards.catalog());
+      return new HostHealth(host, shards.catalog(), shards, HostHealth.PATIENCE);
     }
   }
 }

@@ -5,6 +5,8 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the host serves, from local state alone.
@@ -24,6 +27,9 @@ import org.jspecify.annotations.NullMarked;
 final class HostHealth {
   private static final int MAX_LISTED = 10;
   private static final Duration INTERVAL = Duration.ofMillis(100);
+
+  /** How long after the last group caught up the host waits for shards that do not serve. */
+  static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** Named as Boot's health statuses, whose classes differ between its versions. */
   enum State {
@@ -36,35 +42,63 @@ final class HostHealth {
 
   private final RaftHost host;
   private final RaftNode<?> main;
+  private final @Nullable Shards<?, ?, ?> shards;
+  private final Duration patience;
+  private final Set<Long> current = ConcurrentHashMap.newKeySet();
+  private volatile long progressNanos;
   private volatile boolean isCaughtUp;
 
-  /** {@code main} is the only group, or the catalog. */
-  HostHealth(RaftHost host, RaftNode<?> main) {
+  /** {@code main} is the only group, or the catalog of {@code shards}. */
+  HostHealth(RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
     this.host = host;
     this.main = main;
-    catchUp(ConcurrentHashMap.newKeySet());
+    this.shards = shards;
+    this.patience = patience;
+    catchUp();
   }
 
-  /**
-   * Reads once from each group that has a leader, so that a rolling restart waits for this host's
-   * replay.
-   */
-  private void catchUp(Set<Long> current) {
+  /** Reads once from each group, so that a rolling restart waits for this host's replay. */
+  private void catchUp() {
     List<RaftNode<?>> behind =
         nodes().stream().filter(node -> serves(node) && !current.contains(node.group())).toList();
-    if (behind.isEmpty() && !current.isEmpty()) {
-      isCaughtUp = true;
-      return;
-    }
+    CompletableFuture<?> step =
+        behind.isEmpty() && !current.isEmpty()
+            ? hasAllShards().thenAccept(hasAll -> isCaughtUp = hasAll)
+            : CompletableFuture.allOf(
+                behind.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
     var unused =
-        CompletableFuture.allOf(
-                behind.stream()
-                    .map(node -> node.read(() -> current.add(node.group())))
-                    .toArray(CompletableFuture<?>[]::new))
-            .whenComplete(
-                (done, failure) -> {
-                  var unusedNext = main.after(INTERVAL).thenRun(() -> catchUp(current));
-                });
+        step.whenComplete(
+            (done, failure) -> {
+              if (!isCaughtUp) {
+                var unusedNext = main.after(INTERVAL).thenRun(this::catchUp);
+              }
+            });
+  }
+
+  private CompletableFuture<Boolean> read(RaftNode<?> node) {
+    return node.read(
+        () -> {
+          progressNanos = System.nanoTime();
+          return current.add(node.group());
+        });
+  }
+
+  /** Replicas start in the background, so only the catalog knows which are still to come. */
+  private CompletableFuture<Boolean> hasAllShards() {
+    // Bounded, or one shard without a quorum would keep the host out of service.
+    if (shards == null || System.nanoTime() - progressNanos >= patience.toNanos()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return shards.list().thenApply(all -> all.stream().noneMatch(this::isAwaited));
+  }
+
+  private boolean isAwaited(ShardInfo shard) {
+    long self = host.self().id();
+    return shard.phase() != ShardInfo.Phase.CREATING
+        && (shard.replicas().contains(self)
+            || (shard.phase() == ShardInfo.Phase.REMOVING && shard.to() == self))
+        && !current.contains(shard.id())
+        && host.find(shard.id()).map(node -> node.state() == NodeState.RUNNING).orElse(true);
   }
 
   /** Whether only a restart can help. One failed shard does not count: the others still serve. */

@@ -7,7 +7,7 @@ import static dev.balsa.spring.PropertyException.require;
 
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.RemoteServer;
-import java.util.Collections;
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -67,11 +67,38 @@ final class RemoteFactory {
         "names certificates, so it needs balsa.remote.ssl-bundle");
     // A client's certificate must never pass as a member's.
     require(
-        tls == null
-            || host.tls == null
-            || Collections.disjoint(tls.authorities(), host.tls.authorities()),
+        tls == null || host.tls == null || !tls.sharesAuthorityWith(host.tls),
         "balsa.remote.ssl-bundle",
         "trusts a CA of balsa.peer.ssl-bundle, so a client could act as a member; use two CAs");
+    String bind = remote.bind();
+    if (bind != null) {
+      checkServer(bind);
+    }
+  }
+
+  /** The server checks these too, but only when the host has created its log. */
+  private void checkServer(String bind) {
+    checkLimit("max-message-bytes", remote.maxMessageBytes().toBytes(), 32 << 20);
+    checkLimit("max-connections", remote.maxConnections(), Integer.MAX_VALUE);
+    checkLimit("max-requests", remote.maxRequests(), Integer.MAX_VALUE);
+    int colon = bind.lastIndexOf(':');
+    require(colon > 0, "balsa.remote.bind", "must be host:port, but is '" + bind + "'");
+    // A customizer may still set TLS.
+    if (tls == null && !remote.plaintext() && customizers.isEmpty()) {
+      require(
+          naming("balsa.remote.bind", () -> InetAddress.getByName(bind.substring(0, colon)))
+              .isLoopbackAddress(),
+          "balsa.remote.bind",
+          bind
+              + " is not a loopback address; set balsa.remote.ssl-bundle, or balsa.remote.plaintext=true on a trusted network");
+    }
+  }
+
+  private static void checkLimit(String name, long value, int max) {
+    require(
+        value >= 1 && value <= max,
+        "balsa.remote." + name,
+        "must be 1 to " + max + ", but is " + value);
   }
 
   @Nullable RemoteServer start(RemoteServer.Builder server) {

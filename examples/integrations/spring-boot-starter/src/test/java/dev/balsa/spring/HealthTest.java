@@ -3,12 +3,15 @@ package dev.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -29,6 +32,42 @@ class HealthTest extends Applications {
     User user(Shards<Long, Long, Total> shards) {
       return new User(shards);
     }
+  }
+
+  static class LateShards extends Bare {
+    final AtomicBoolean canStart = new AtomicBoolean();
+
+    @Bean
+    ShardedService<Long, Long, Total> service() {
+      return ShardedService.of(
+          Codec.LONG,
+          shard -> {
+            if (!canStart.get()) {
+              throw new IllegalStateException("injected");
+            }
+            return new Total();
+          });
+    }
+  }
+
+  @Test
+  void aRestartedHostWaitsForItsShardsButNotForever() throws Exception {
+    String members = "balsa.members=1=" + FreePorts.address();
+    try (var first = start(Sharded.class, members)) {
+      await(() -> isReady(first));
+      first.getBean(User.class).shards().create(7, Set.of(1L)).get();
+    }
+    var context = start(LateShards.class, members);
+    Shards<?, ?, ?> shards = context.getBean(Shards.class);
+    var impatient =
+        new HostHealth(
+            context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ofMillis(500));
+    await(impatient::isReady);
+    assertThat(isReady(context)).isFalse();
+
+    context.getBean(LateShards.class).canStart.set(true);
+    await(() -> isReady(context));
+    assertThat(context.getBean(HostHealth.class).report().details()).containsEntry("serving", 2L);
   }
 
   @Test

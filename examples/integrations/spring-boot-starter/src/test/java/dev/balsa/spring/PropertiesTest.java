@@ -62,6 +62,22 @@ class PropertiesTest extends Applications {
   }
 
   @Test
+  void aWrongRemotePropertyCreatesNoLog() throws Exception {
+    String address = FreePorts.address();
+    assertRefused(
+        OneGroup.class,
+        "balsa.remote.max-message-bytes: ",
+        "balsa.remote.bind=" + address,
+        "balsa.remote.max-message-bytes=33MB");
+    assertRefused(
+        OneGroup.class,
+        "balsa.remote.plaintext=true",
+        "balsa.remote.bind=0.0.0.0:0",
+        "balsa.remote.advertise=" + address);
+    assertThat(directory.resolve("1/wal")).doesNotExist();
+  }
+
+  @Test
   void aFailedStartReleasesThePortAndTheLog() throws Exception {
     String members = "balsa.members=1=" + FreePorts.address();
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

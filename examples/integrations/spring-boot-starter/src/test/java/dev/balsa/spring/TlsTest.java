@@ -129,4 +129,22 @@ class TlsTest extends Applications {
             "spring.ssl.bundle.pem.peers.options.enabled-protocols=TLSv1.2"));
     assertThat(directory.resolve("1/wal")).doesNotExist();
   }
+
+  @Test
+  void anotherCertificateForTheKeyOfTheMembersCaIsRefused() throws Exception {
+    X509Bundle renewed =
+        new CertificateBuilder()
+            .subject("CN=members")
+            .setIsCertificateAuthority(true)
+            .publicKey(membersCa.getCertificate().getPublicKey())
+            .buildIssuedBy(membersCa);
+    assertRefused(
+        OneGroup.class,
+        "a client could act as a member",
+        bundles(
+            "balsa.peer.ssl-bundle=peers",
+            "balsa.remote.ssl-bundle=trustless",
+            "spring.ssl.bundle.pem.trustless.truststore.certificate="
+                + renewed.getCertificatePEM()));
+  }
 }
