@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether the host serves, from local state alone.
+ *
+ * <p><b>Threads.</b> Safe for any thread; never blocks.
+ */
+@NullMarked
+final class HostHealth {
+  private static final int MAX_LISTED = 10;
+  private static final Duration INTERVAL = Duration.ofMillis(100);
+
+  /** How long after the last group caught up the host waits for shards that do not serve. */
+  static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** Named as Boot's health statuses, whose classes differ between its versions. */
+  enum State {
+    UP,
+    OUT_OF_SERVICE,
+    DOWN
+  }
+
+  record Report(State state, Map<String, Object> details) {}
+
+  private final RaftHost host;
+  private final RaftNode<?> main;
+  private final @Nullable Shards<?, ?, ?> shards;
+  private final Duration patience;
+  private final Set<Long> current = ConcurrentHashMap.newKeySet();
+  private volatile long progressNanos;
+  private volatile boolean isCaughtUp;
+
+  /** {@code main} is the only group, or the catalog of {@code shards}. */
+  HostHealth(RaftHost host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards, Duration patience) {
+    this.host = host;
+    this.main = main;
+    this.shards = shards;
+    this.patience = patience;
+    catchUp();
+  }
+
+  /** Reads once from each group, so that a rolling restart waits for this host's replay. */
+  private void catchUp() {
+    List<RaftNode<?>> behind =
+        nodes().stream().filter(node -> serves(node) && !current.contains(node.group())).toList();
+    CompletableFuture<?> step =
+        behind.isEmpty() && !current.isEmpty()
+            ? hasAllShards().thenAccept(hasAll -> isCaughtUp = hasAll)
+            : CompletableFuture.allOf(
+                behind.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
+    var unused =
+        step.whenComplete(
+            (done, failure) -> {
+              if (!isCaughtUp) {
+                var unusedNext = main.after(INTERVAL).thenRun(this::catchUp);
+              }
+            });
+  }
+
+  private CompletableFuture<Boolean> read(RaftNode<?> node) {
+    return node.read(
+        () -> {
+          progressNanos = System.nanoTime();
+          return current.add(node.group());
+        });
+  }
+
+  /** Replicas start in the background, so only the catalog knows which are still to come. */
+  private CompletableFuture<Boolean> hasAllShards() {
+    // Bounded, or one shard without a quorum would keep the host out of service.
+    if (shards == null || System.nanoTime() - progressNanos >= patience.toNanos()) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return shards.list().thenApply(all -> all.stream().noneMatch(this::isAwaited));
+  }
+
+  private boolean isAwaited(ShardInfo shard) {
+    long self = host.self().id();
+    return shard.phase() != ShardInfo.Phase.CREATING
+        && (shard.replicas().contains(self)
+            || (shard.phase() == ShardInfo.Phase.REMOVING && shard.to() == self))
+        && !current.contains(shard.id())
+        && host.find(shard.id()).map(node -> node.state() == NodeState.RUNNING).orElse(true);
+  }
+
+  /** Whether only a restart can help. One failed shard does not count: the others still serve. */
+  boolean isBroken() {
+    return main.state() == NodeState.FAILED;
+  }
+
+  /** Any group suffices, or one shard's lost quorum would take all its hosts out of service. */
+  boolean isReady() {
+    return isCaughtUp
+        && main.state() == NodeState.RUNNING
+        && nodes().stream().anyMatch(HostHealth::serves);
+  }
+
+  Report report() {
+    List<RaftNode<?>> nodes = nodes();
+    List<Long> failed = ids(nodes, node -> node.state() == NodeState.FAILED);
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("id", host.self().id());
+    details.put("state", main.state().name());
+    details.put("caughtUp", isCaughtUp);
+    details.put("groups", nodes.size());
+    details.put("serving", nodes.stream().filter(HostHealth::serves).count());
+    details.put("notServing", ids(nodes, node -> !serves(node)));
+    details.put("failed", failed);
+    details.put("storageFull", main.status().storageFull());
+    details.put("repairs", host.repairs().size());
+    if (isBroken() || !failed.isEmpty()) {
+      return new Report(State.DOWN, details);
+    }
+    return new Report(isReady() ? State.UP : State.OUT_OF_SERVICE, details);
+  }
+
+  private List<RaftNode<?>> nodes() {
+    return host.runningGroups().stream()
+        .<RaftNode<?>>flatMap(id -> host.find(id).stream())
+        .toList();
+  }
+
+  private static List<Long> ids(List<RaftNode<?>> nodes, Predicate<RaftNode<?>> filter) {
+    return nodes.stream().filter(filter).limit(MAX_LISTED).map(RaftNode::group).toList();
+  }
+
+  private static boolean serves(RaftNode<?> node) {
+    Status status = node.status();
+    return node.state() == NodeState.RUNNING
+        && status.leader() != 0
+        && status.membership().contains(node.self().id());
+  }
+}

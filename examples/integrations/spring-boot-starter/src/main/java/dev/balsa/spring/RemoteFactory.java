@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static dev.balsa.spring.PropertyException.naming;
+import static dev.balsa.spring.PropertyException.namingOption;
+import static dev.balsa.spring.PropertyException.require;
+
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.RemoteServer;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.ssl.SslBundles;
+
+/** Checks the properties of the remote port, and opens it. */
+@NullMarked
+final class RemoteFactory {
+  /** Where clients reach this host; null without a remote port. */
+  final @Nullable String advertised;
+
+  private final BalsaProperties.Remote remote;
+  private final @Nullable TlsBundle tls;
+  private final List<BalsaCustomizer> customizers;
+
+  RemoteFactory(
+      BalsaProperties.Remote remote,
+      HostFactory host,
+      Supplier<SslBundles> bundles,
+      List<BalsaCustomizer> customizers) {
+    this.remote = remote;
+    this.customizers = customizers;
+    require(
+        remote.bind() != null || remote.advertise() == null,
+        "balsa.remote.advertise",
+        "needs balsa.remote.bind");
+    advertised = remote.advertise() == null ? remote.bind() : remote.advertise();
+    if (advertised != null) {
+      String problem = host.transport.problemOf(advertised);
+      require(
+          problem == null,
+          remote.advertise() == null ? "balsa.remote.bind" : "balsa.remote.advertise",
+          "clients cannot connect to '"
+              + advertised
+              + "' ("
+              + problem
+              + "); correct it, or give their host:port in balsa.remote.advertise");
+    }
+    String bundle = remote.sslBundle();
+    tls =
+        bundle == null
+            ? null
+            : naming("balsa.remote.ssl-bundle", () -> TlsBundle.load(bundles.get(), bundle));
+    require(
+        tls == null || !remote.plaintext(),
+        "balsa.remote.plaintext",
+        "contradicts balsa.remote.ssl-bundle; remove one");
+    require(
+        remote.admins().isEmpty() || !remote.allowAnyAdmin(),
+        "balsa.remote.allow-any-admin",
+        "contradicts balsa.remote.admins; remove one");
+    require(
+        tls != null || remote.admins().isEmpty(),
+        "balsa.remote.admins",
+        "names certificates, so it needs balsa.remote.ssl-bundle");
+    // A client's certificate must never pass as a member's.
+    require(
+        tls == null || host.tls == null || !tls.sharesAuthorityWith(host.tls),
+        "balsa.remote.ssl-bundle",
+        "trusts a CA of balsa.peer.ssl-bundle, so a client could act as a member; use two CAs");
+    String bind = remote.bind();
+    if (bind != null) {
+      checkServer(bind);
+    }
+  }
+
+  /** The server checks these too, but only when the host has created its log. */
+  private void checkServer(String bind) {
+    checkLimit("max-message-bytes", remote.maxMessageBytes().toBytes(), 32 << 20);
+    checkLimit("max-connections", remote.maxConnections(), Integer.MAX_VALUE);
+    checkLimit("max-requests", remote.maxRequests(), Integer.MAX_VALUE);
+    int colon = bind.lastIndexOf(':');
+    require(colon > 0, "balsa.remote.bind", "must be host:port, but is '" + bind + "'");
+    // A customizer may still set TLS.
+    if (tls == null && !remote.plaintext() && customizers.isEmpty()) {
+      require(
+          naming("balsa.remote.bind", () -> InetAddress.getByName(bind.substring(0, colon)))
+              .isLoopbackAddress(),
+          "balsa.remote.bind",
+          bind
+              + " is not a loopback address; set balsa.remote.ssl-bundle, or balsa.remote.plaintext=true on a trusted network");
+    }
+  }
+
+  private static void checkLimit(String name, long value, int max) {
+    require(
+        value >= 1 && value <= max,
+        "balsa.remote." + name,
+        "must be 1 to " + max + ", but is " + value);
+  }
+
+  @Nullable RemoteServer start(RemoteServer.Builder server) {
+    String bind = remote.bind();
+    if (bind == null) {
+      return null;
+    }
+    naming("balsa.remote.bind", () -> server.bind(bind));
+    namingOption("balsa.remote", remote, () -> remote.limit(server));
+    server.authorizer(
+        remote.allowAnyAdmin()
+            ? Authorizer.ALLOW_ALL
+            : Authorizer.admins(Set.copyOf(remote.admins())));
+    if (tls != null) {
+      var managers = tls.bundle().getManagers();
+      server.tls(managers.getKeyManagerFactory(), managers.getTrustManagerFactory());
+    } else if (remote.plaintext()) {
+      server.plaintext();
+    }
+    customizers.forEach(customizer -> customizer.remote(server));
+    return PropertyException.namingPort("balsa.remote.bind", "balsa.remote", server::start);
+  }
+}
