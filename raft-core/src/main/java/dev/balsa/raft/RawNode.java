@@ -4,6 +4,8 @@ package dev.balsa.raft;
 import dev.balsa.raft.engine.Payloads;
 import dev.balsa.raft.engine.Raft;
 import dev.balsa.raft.engine.Readies;
+import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.log.CorruptEntries;
 import dev.balsa.raft.log.RaftLog;
 import dev.balsa.raft.message.Message;
@@ -324,6 +326,44 @@ public final class RawNode {
       trace.on(new TraceEvent.ReadAsked(request, refusal));
     }
     return refusal;
+  }
+
+  /**
+   * Appends the current configuration with these lease settings; ends as {@link #proposeMembership}
+   * does. It needs feature level 2, and every member's host must call {@link #observeClock}:
+   * otherwise that member commits nothing when it becomes leader.
+   */
+  public ProposeResult proposeLeaseReads(LeaseReads settings) {
+    raft.wake();
+    ProposeResult result = raft.requests().proposeLeaseReads(settings);
+    if (trace != null) {
+      trace.on(new TraceEvent.MembershipProposed(result));
+    }
+    return result;
+  }
+
+  /** Whether {@link #observeClock} has any effect: this member leads, and lease reads are on. */
+  public boolean needsClock() {
+    return raft.requests().needsClock();
+  }
+
+  /**
+   * Gives the core the time for leases. Call it before each tick and before each {@link #hasReady}.
+   * Omitting a call is safe, and only delays reads and a new leader's first commit.
+   *
+   * @param nowNanos a monotonic clock's reading, taken after all earlier inputs
+   */
+  public void observeClock(long nowNanos) {
+    raft.requests().onClock(nowNanos);
+  }
+
+  /**
+   * This leader's latest lease, or null. While it {@linkplain ReadLease#isValidAt is valid}, a read
+   * needs no {@link #readIndex}. A host that keeps the value must replace it before it carries out
+   * each Ready. Changes nothing.
+   */
+  public ReadLease readLease() {
+    return raft.requests().readLease();
   }
 
   /** Campaigns at once, if this member may; a no-op otherwise. */

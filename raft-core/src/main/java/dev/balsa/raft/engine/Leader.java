@@ -117,9 +117,20 @@ final class Leader implements Role {
     replicator.onTick();
     if (raft.now() >= nextHeartbeat) {
       nextHeartbeat = raft.now() + raft.config().heartbeatTicks();
-      replicator.sendHeartbeats(reads.lastRound());
+      if (reads.wantsRound() && hasCommittedInTerm()) {
+        reads.startRound();
+      } else {
+        replicator.sendHeartbeats(reads.lastRound());
+      }
       maybeStandAside();
     }
+  }
+
+  void onClock(long nowNanos) {
+    if (reads.onClock(nowNanos)) {
+      maybeCommit();
+    }
+    reads.serveFromLease(nowNanos);
   }
 
   /** Whoever can take no commands, or answer none, lets another one lead who can. */
@@ -136,6 +147,10 @@ final class Leader implements Role {
 
   @Override
   public long dueAt() {
+    if (reads.awaitsOldLease()) {
+      // The host reads its clock at each tick.
+      return raft.now();
+    }
     long own = Math.min(nextHeartbeat, quorumLostAt());
     long handOver = Math.min(Math.min(transfer.dueAt(), departure.dueAt()), stallDueAt());
     long members = Math.min(reconfiguration.dueAt(), replicator.dueAt());
@@ -247,6 +262,10 @@ final class Leader implements Role {
    * commits with the first of this term that follows it.
    */
   private void maybeCommit() {
+    if (reads.awaitsOldLease()) {
+      return;
+    }
+
     RaftLog log = raft.log();
     long reached =
         raft.quorum().reached(id -> id == raft.self().id() ? log.durableIndex() : peer(id).match());

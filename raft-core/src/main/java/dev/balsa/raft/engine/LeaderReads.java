@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.message.ReadIndex;
 import dev.balsa.raft.message.ReadIndexResponse;
 import dev.balsa.raft.message.Route;
@@ -8,6 +9,7 @@ import dev.balsa.raft.model.ReadState;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.state.StateSink;
+import dev.balsa.raft.tracker.LeaderLease;
 import dev.balsa.raft.tracker.Progress;
 
 /**
@@ -22,24 +24,59 @@ final class LeaderReads {
   private final Raft raft;
   private final Replicator replicator;
   private final ReadIndexQueue queue;
+  private final LeaderLease lease;
 
   LeaderReads(Raft raft, Replicator replicator) {
-    this(raft, replicator, new ReadIndexQueue());
+    this(raft, replicator, new ReadIndexQueue(), new LeaderLease(raft.membership().leaseReads()));
   }
 
-  private LeaderReads(Raft raft, Replicator replicator, ReadIndexQueue queue) {
+  private LeaderReads(Raft raft, Replicator replicator, ReadIndexQueue queue, LeaderLease lease) {
     this.raft = raft;
     this.replicator = replicator;
     this.queue = queue;
+    this.lease = lease;
   }
 
   /** The same for the twin {@code raft}. */
   LeaderReads copy(Raft raft, Replicator replicator) {
-    return new LeaderReads(raft, replicator, queue.copy());
+    return new LeaderReads(raft, replicator, queue.copy(), lease.copy());
   }
 
   void encodeState(StateSink sink) {
     queue.encodeState(sink);
+    lease.encodeState(sink);
+  }
+
+  /** The latest lease, or null. */
+  ReadLease lease() {
+    return lease.lease(
+        raft.log().commitIndex(),
+        raft.membership().leaseReads(),
+        raft.committedMembership().leaseReads());
+  }
+
+  boolean awaitsOldLease() {
+    return lease.isWaiting();
+  }
+
+  boolean wantsRound() {
+    return lease.wantsRound(raft.membership().leaseReads());
+  }
+
+  /** Returns whether this reading ends the wait for earlier leaders' leases. */
+  boolean onClock(long nowNanos) {
+    boolean isReleased = raft.predecessor().hasReleased(raft.log().commitId().term());
+    return lease.onClock(nowNanos, raft.membership().leaseReads(), isReleased);
+  }
+
+  /**
+   * Answers the waiting reads of peers, all of which arrived before this reading, from the lease.
+   */
+  void serveFromLease(long nowNanos) {
+    ReadLease held = queue.hasWaiting() ? lease() : null;
+    if (held != null && held.isValidAt(nowNanos)) {
+      queue.takeWaitingOfPeers().forEach(read -> answer(read, held.index(), null));
+    }
   }
 
   /** The number of the latest round, 0 before the first. */
@@ -91,6 +128,7 @@ final class LeaderReads {
    */
   void startRound() {
     queue.startRound(raft.log().commitIndex());
+    lease.onRoundStarted(queue.lastRound(), raft.membership().leaseReads());
     replicator.sendHeartbeats(queue.lastRound());
     confirm();
   }
@@ -98,6 +136,7 @@ final class LeaderReads {
   /** Answers those whose round a quorum has answered. */
   void confirm() {
     long confirmed = raft.quorum().reached(this::answeredRound);
+    lease.onConfirmed(confirmed);
     for (ReadIndexQueue.Round round = queue.pollConfirmed(confirmed);
         round != null;
         round = queue.pollConfirmed(confirmed)) {

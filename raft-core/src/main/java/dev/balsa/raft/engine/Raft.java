@@ -19,6 +19,7 @@ import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.state.StateSink;
 import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.trace.TraceSink;
+import dev.balsa.raft.tracker.Predecessor;
 import java.util.List;
 
 /**
@@ -43,6 +44,7 @@ public final class Raft {
   private final Settings settings;
   private final Replacements replacements;
   private final Foundings foundings;
+  private final Predecessor predecessor;
   private final Elections elections;
 
   /** Ticks since the node was made. */
@@ -65,6 +67,7 @@ public final class Raft {
     this.settings = new Settings(this);
     this.replacements = new Replacements(this);
     this.foundings = new Foundings(this);
+    this.predecessor = new Predecessor();
     this.changes = new LogChanges(this, recovered, applied);
     foundings.recoverCommit();
     this.elections = new Elections(this, recovered.hardState());
@@ -93,6 +96,7 @@ public final class Raft {
     this.settings = other.settings.copy(this);
     this.replacements = other.replacements.copy(this);
     this.foundings = other.foundings.copy(this);
+    this.predecessor = other.predecessor.copy();
     this.now = other.now;
     this.elections = other.elections.copy(this);
   }
@@ -112,6 +116,7 @@ public final class Raft {
     settings.encodeState(sink);
     replacements.encodeState(sink);
     foundings.encodeState(sink);
+    predecessor.encodeState(sink);
   }
 
   // ---------------------------------------------------------------- what the roles see
@@ -177,6 +182,10 @@ public final class Raft {
   /** Which founding of the group this member belongs to. */
   public Foundings foundings() {
     return foundings;
+  }
+
+  Predecessor predecessor() {
+    return predecessor;
   }
 
   VoteRules votes() {
@@ -355,6 +364,7 @@ public final class Raft {
       return;
     }
     foundings.onAdmitted(message);
+    predecessor.onAdmitted(message, membership().leaseReads());
     Dispatch.of(message.type()).dispatch(this, message);
   }
 

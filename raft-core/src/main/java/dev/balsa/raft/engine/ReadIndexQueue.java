@@ -53,6 +53,14 @@ final class ReadIndexQueue {
     return !waiting.isEmpty();
   }
 
+  /** Removes the reads of other members for which no round has begun. Some read must be waiting. */
+  List<Read> takeWaitingOfPeers() {
+    List<Read> taken = waiting.stream().filter(read -> read.replyTo() != null).toList();
+    waiting.removeIf(read -> read.replyTo() != null);
+    size -= taken.size();
+    return taken;
+  }
+
   /** The number of the latest round, 0 before the first. */
   long lastRound() {
     return lastRound;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.membership.Changer;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -112,6 +113,25 @@ final class Reconfiguration {
     return refusal != null
         ? ProposeResult.refused(refusal)
         : ProposeResult.accepted(append(current.withFeatureLevel(level).withLevelPending(false)));
+  }
+
+  ProposeResult proposeLeaseReads(LeaseReads settings) {
+    Membership current = raft.membership();
+    Refusal refusal = refusalNow(null);
+    if (refusal == null && current.featureLevel() < LeaseReads.FEATURE_LEVEL) {
+      // An older release could not read the entry, and would not wait for a lease.
+      refusal =
+          raft.refusal(
+              Reason.INVALID_CHANGE,
+              "lease reads need feature level "
+                  + LeaseReads.FEATURE_LEVEL
+                  + ", and the group is at "
+                  + current.featureLevel()
+                  + "; upgrade all members and raise the feature level");
+    }
+    return refusal != null
+        ? ProposeResult.refused(refusal)
+        : ProposeResult.accepted(append(current.withLeaseReads(settings)));
   }
 
   /** The data directory that left under this id during this leadership; 0 if none is known. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.engine;
 
+import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.log.CorruptEntries;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -77,6 +79,32 @@ public final class Requests {
     return raft.role() instanceof Leader leading
         ? leading.reconfiguration().raiseFeatureLevel(level)
         : ProposeResult.refused(notLeader());
+  }
+
+  /** Appends the current configuration with these lease settings. */
+  public ProposeResult proposeLeaseReads(LeaseReads settings) {
+    return raft.role() instanceof Leader leading
+        ? leading.reconfiguration().proposeLeaseReads(settings)
+        : ProposeResult.refused(notLeader());
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#needsClock}. */
+  public boolean needsClock() {
+    return raft.role() instanceof Leader && raft.membership().leaseReads().isOn();
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#observeClock}. */
+  public void onClock(long nowNanos) {
+    if (needsClock()) {
+      raft.wake();
+      ((Leader) raft.role()).onClock(nowNanos);
+    }
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#readLease}. */
+  public ReadLease readLease() {
+    // A lease shows that the log is current, not that the state machine is intact.
+    return raft.role() instanceof Leader leading && !isRestoring() ? leading.reads().lease() : null;
   }
 
   /** The data directory that left under this id while this member led; 0 if none is known. */

@@ -101,7 +101,8 @@ public final class Changer {
             false,
             current.featureLevel(),
             current.founding(),
-            current.isLevelPending()),
+            current.isLevelPending(),
+            current.leaseReads()),
         null,
         "");
   }
@@ -211,7 +212,8 @@ public final class Changer {
             isJoint && autoLeave,
             current.featureLevel(),
             current.founding(),
-            current.isLevelPending());
+            current.isLevelPending(),
+            current.leaseReads());
     // A group that lost its founding id would draw another, which lagging members refuse.
     if (!MembershipCodec.hasSpaceForFounding(isJoint ? leave(next).membership() : next)) {
       return Result.invalid(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.model;
 
+import dev.balsa.raft.lease.LeaseReads;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -25,6 +26,7 @@ import java.util.Optional;
  *     drawn an id
  * @param isLevelPending whether this is a new group that is at feature level 0 only until the level
  *     of every founder is known. It is stored with the founding id, and false without one
+ * @param leaseReads whether leaders serve reads from a lease, and for how long
  */
 public record Membership(
     EntryId id,
@@ -36,7 +38,8 @@ public record Membership(
     boolean autoLeave,
     int featureLevel,
     Founding founding,
-    boolean isLevelPending) {
+    boolean isLevelPending,
+    LeaseReads leaseReads) {
 
   /** The configuration of a node that has not been admitted anywhere. */
   public static final Membership NONE =
@@ -46,6 +49,7 @@ public record Membership(
   public Membership {
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(founding, "founding");
+    Objects.requireNonNull(leaseReads, "leaseReads");
     members = List.copyOf(members);
     isLevelPending &= featureLevel == 0 && !founding.isNone();
     IdSet named = voters.plus(outgoingVoters).plus(learners).plus(learnersNext);
@@ -74,7 +78,7 @@ public record Membership(
     }
   }
 
-  /** A configuration whose feature level is not pending. */
+  /** A configuration whose feature level is not pending, without lease reads. */
   public Membership(
       EntryId id,
       List<Member> members,
@@ -95,7 +99,8 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        false);
+        false,
+        LeaseReads.OFF);
   }
 
   /** A configuration without a founding id. */
@@ -153,7 +158,8 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        isLevelPending);
+        isLevelPending,
+        leaseReads);
   }
 
   /** The same configuration with these descriptions of its members. */
@@ -168,7 +174,8 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        isLevelPending);
+        isLevelPending,
+        leaseReads);
   }
 
   /** The same configuration at this feature level. */
@@ -183,7 +190,8 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        isLevelPending);
+        isLevelPending,
+        leaseReads);
   }
 
   /** The same configuration with this founding. */
@@ -198,7 +206,8 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        isLevelPending);
+        isLevelPending,
+        leaseReads);
   }
 
   /** The same configuration with this value of {@link #isLevelPending}. */
@@ -213,7 +222,24 @@ public record Membership(
         autoLeave,
         featureLevel,
         founding,
-        isLevelPending);
+        isLevelPending,
+        leaseReads);
+  }
+
+  /** The same configuration with these lease settings. */
+  public Membership withLeaseReads(LeaseReads leaseReads) {
+    return new Membership(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending,
+        leaseReads);
   }
 
   public boolean isJoint() {

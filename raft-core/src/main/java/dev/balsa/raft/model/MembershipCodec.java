@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.model;
 
+import dev.balsa.raft.lease.LeaseReads;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,11 @@ public final class MembershipCodec {
   public static final int MAX_CONTEXT_BYTES = 64 << 10;
 
   private static final byte VERSION = 1;
+  private static final int AUTO_LEAVE = 1;
+
+  /** Feature level 2: the lease length in nanoseconds and the drift bound follow the members. */
+  private static final int LEASE_READS = 0x40;
+
   private static final int VOTER = 1;
   private static final int OUTGOING = 2;
   private static final int LEARNER = 4;
@@ -41,7 +47,8 @@ public final class MembershipCodec {
   public static byte[] encode(Membership membership) {
     require(membership.members().size() <= MAX_MEMBERS, "too many members");
     List<byte[]> contexts = new ArrayList<>(membership.members().size());
-    int size = 1 + 1 + 4 + 4;
+    LeaseReads leases = membership.leaseReads();
+    int size = 1 + 1 + 4 + 4 + (leases.isOn() ? 8 + 8 : 0);
     for (String stored : Founding.Line.write(membership)) {
       byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
@@ -49,13 +56,18 @@ public final class MembershipCodec {
       size += BYTES_BESIDE_CONTEXT + context.length;
     }
     ByteBuffer out = ByteBuffer.allocate(size);
-    out.put(VERSION).put((byte) (membership.autoLeave() ? 1 : 0));
+    out.put(VERSION)
+        .put(
+            (byte) ((membership.autoLeave() ? AUTO_LEAVE : 0) | (leases.isOn() ? LEASE_READS : 0)));
     out.putInt(membership.featureLevel()).putInt(membership.members().size());
     for (int i = 0; i < contexts.size(); i++) {
       Member member = membership.members().get(i);
       out.putLong(member.id()).putLong(member.memberId().incarnation());
       out.put((byte) flags(membership, member)).putInt(member.priority());
       out.putInt(contexts.get(i).length).put(contexts.get(i));
+    }
+    if (leases.isOn()) {
+      out.putLong(leases.lengthNanos()).putDouble(leases.maxClockDrift());
     }
     return out.array();
   }
@@ -95,8 +107,9 @@ public final class MembershipCodec {
   private static Membership decode(EntryId id, ByteBuffer in) {
     int version = in.get();
     requireKnown(version == VERSION, "a configuration of version ", version);
-    int autoLeave = in.get();
-    requireKnown(autoLeave == 0 || autoLeave == 1, "a configuration with the flags ", autoLeave);
+    int header = in.get();
+    requireKnown(
+        (header & ~(AUTO_LEAVE | LEASE_READS)) == 0, "a configuration with the flags ", header);
     int featureLevel = in.getInt();
     int count = in.getInt();
     require(count >= 0 && count <= MAX_MEMBERS, "a configuration of %d members", count);
@@ -123,16 +136,19 @@ public final class MembershipCodec {
               (flags[i] & AUTO_PROMOTE) != 0,
               new String(context, StandardCharsets.UTF_8)));
     }
+    LeaseReads leases =
+        (header & LEASE_READS) == 0 ? LeaseReads.OFF : new LeaseReads(in.getLong(), in.getDouble());
     require(!in.hasRemaining(), "%d bytes too many", in.remaining());
     return new Membership(
-        id,
-        members,
-        withFlag(members, flags, VOTER),
-        withFlag(members, flags, OUTGOING),
-        withFlag(members, flags, LEARNER),
-        withFlag(members, flags, LEARNER_NEXT),
-        autoLeave == 1,
-        featureLevel);
+            id,
+            members,
+            withFlag(members, flags, VOTER),
+            withFlag(members, flags, OUTGOING),
+            withFlag(members, flags, LEARNER),
+            withFlag(members, flags, LEARNER_NEXT),
+            (header & AUTO_LEAVE) != 0,
+            featureLevel)
+        .withLeaseReads(leases);
   }
 
   private static IdSet withFlag(List<Member> members, int[] flags, int flag) {

@@ -112,6 +112,12 @@ public final class HostMetrics {
   /** Reads answered. */
   public final Counter readsServed;
 
+  /** Linearizable reads answered from this member's lease. */
+  public final Counter leaseReads;
+
+  /** Linearizable reads answered after a ReadIndex request; at a follower, all of them. */
+  public final Counter readIndexReads;
+
   /** Requests for a read index made to the core: each serves all reads that waited. */
   public final Counter readBatches;
 
@@ -210,6 +216,8 @@ public final class HostMetrics {
     entriesCommitted = new Counter(meters.entriesCommitted);
     entriesApplied = new Counter(meters.entriesApplied);
     readsServed = new Counter(meters.readsServed);
+    leaseReads = new Counter(meters.leaseReads);
+    readIndexReads = new Counter(meters.readIndexReads);
     readBatches = new Counter(meters.readBatches);
     syncs = new Counter(meters.syncs);
     ticksMissed = new Counter(meters.ticksMissed);

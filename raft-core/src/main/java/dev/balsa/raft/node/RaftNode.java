@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -23,6 +24,7 @@ import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.threads.HostThreads;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -284,7 +286,23 @@ public final class RaftNode<R> implements AutoCloseable {
     if (!gate.maybeEnter(0)) {
       return refuseAsOverloaded(future, gate);
     }
-    return submit(new Read<>(gate, isLocal, query, future), future);
+    Read<T> read = new Read<>(gate, isLocal, query, future);
+    return !isLocal && loop.leases().maybeTake(read) ? future : submit(read, future);
+  }
+
+  /**
+   * Turns lease reads on or off for this group, or changes their length. With a valid lease, {@link
+   * #read} and {@link #readIndex} need no round trip at the leader, and only the leader's answer at
+   * a follower. Otherwise they use ReadIndex. <b>Their correctness then depends on clocks</b>, and
+   * a failover takes {@link LeaseReads#successorWaitNanos} longer. The default is off.
+   *
+   * <p>Returns at once, and is safe at any time. Whenever this node leads, it replicates these
+   * settings, so call it with the same value on every member. A node on which it was not called
+   * keeps the group's settings, which {@link Membership#leaseReads} shows. Below {@linkplain
+   * #raiseFeatureLevel feature level} 2 the leader logs a warning, and waits for the level to rise.
+   */
+  public void setLeaseReads(LeaseReads settings) {
+    loop.leases().set(Objects.requireNonNull(settings, "settings"));
   }
 
   /**

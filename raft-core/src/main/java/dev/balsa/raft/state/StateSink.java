@@ -161,6 +161,8 @@ public abstract class StateSink {
     put(membership.featureLevel());
     put(membership.founding());
     put(membership.isLevelPending());
+    put(membership.leaseReads().lengthNanos());
+    put(Double.doubleToLongBits(membership.leaseReads().maxClockDrift()));
   }
 
   public final void put(SnapshotMetadata snapshot) {

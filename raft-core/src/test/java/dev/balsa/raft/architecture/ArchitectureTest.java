@@ -25,6 +25,7 @@ class ArchitectureTest {
   private static final String ROOT = "dev.balsa.raft";
   private static final String[] PURE = {
     ROOT,
+    ROOT + ".lease..",
     ROOT + ".model..",
     ROOT + ".message..",
     ROOT + ".quorum..",
@@ -146,7 +147,7 @@ class ArchitectureTest {
   }
 
   /** But for Ready, the core's one output, which holds messages. */
-  @ArchTest static final ArchRule model = mayUseOnly("model", "message");
+  @ArchTest static final ArchRule model = mayUseOnly("model", "message", "lease");
 
   @ArchTest
   static final ArchRule onlyReadyHoldsMessages =
@@ -159,26 +160,37 @@ class ArchitectureTest {
           .dependOnClassesThat()
           .resideInAPackage(ROOT + ".message..");
 
+  @ArchTest static final ArchRule lease = mayUseOnly("lease");
   @ArchTest static final ArchRule message = mayUseOnly("message", "model");
   @ArchTest static final ArchRule quorum = mayUseOnly("quorum", "message", "model");
 
-  @ArchTest static final ArchRule state = mayUseOnly("state", "message", "model");
+  @ArchTest static final ArchRule state = mayUseOnly("state", "message", "model", "lease");
 
   @ArchTest static final ArchRule trace = mayUseOnly("trace", "message", "model");
 
   @ArchTest
-  static final ArchRule tracker = mayUseOnly("tracker", "quorum", "state", "message", "model");
+  static final ArchRule tracker =
+      mayUseOnly("tracker", "quorum", "state", "message", "model", "lease");
 
   @ArchTest
   static final ArchRule membership =
-      mayUseOnly("membership", "quorum", "state", "message", "model");
+      mayUseOnly("membership", "quorum", "state", "message", "model", "lease");
 
   @ArchTest static final ArchRule log = mayUseOnly("log", "quorum", "state", "message", "model");
 
   @ArchTest
   static final ArchRule engine =
       mayUseOnly(
-          "engine", "log", "tracker", "membership", "quorum", "state", "trace", "message", "model");
+          "engine",
+          "log",
+          "tracker",
+          "membership",
+          "quorum",
+          "state",
+          "trace",
+          "message",
+          "model",
+          "lease");
 
   @ArchTest
   static final ArchRule root =
@@ -192,7 +204,8 @@ class ArchitectureTest {
           "state",
           "trace",
           "message",
-          "model");
+          "model",
+          "lease");
 
   @ArchTest static final ArchRule spi = mayUseOnly("spi", "", "message", "model");
 

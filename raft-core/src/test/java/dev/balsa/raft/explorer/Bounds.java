@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.explorer;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import java.util.EnumMap;
@@ -57,6 +58,8 @@ final class Bounds {
   private boolean lateApplies;
   private boolean forwards;
   private boolean timed;
+  private boolean leases;
+  private LeaseReads leaseChange;
   private boolean corrupts;
   private boolean promises = true;
   private boolean successor;
@@ -89,6 +92,8 @@ final class Bounds {
     copy.lateApplies = lateApplies;
     copy.forwards = forwards;
     copy.timed = timed;
+    copy.leases = leases;
+    copy.leaseChange = leaseChange;
     copy.corrupts = corrupts;
     copy.promises = promises;
     copy.successor = successor;
@@ -128,6 +133,28 @@ final class Bounds {
     Bounds copy = with(Event.REPAIR, count);
     copy.corrupts = true;
     return copy;
+  }
+
+  /** The same in timed mode with lease reads, and with so many steps of {@link LeaseModel} time. */
+  Bounds withLeases(int steps) {
+    Bounds copy = withTime().with(Event.LIMIT, steps);
+    copy.leases = true;
+    return copy;
+  }
+
+  /** The same, but these lease settings are proposed in place of a change of membership. */
+  Bounds withLeaseChange(LeaseReads settings) {
+    Bounds copy = with(Event.CHANGE, 1);
+    copy.leaseChange = settings;
+    return copy;
+  }
+
+  boolean hasLeases() {
+    return leases;
+  }
+
+  LeaseReads leaseChange() {
+    return leaseChange;
   }
 
   boolean corrupts() {
@@ -298,6 +325,7 @@ final class Bounds {
         + (forwards ? ", forwarding" : "")
         + (corrupts ? ", corrupt entries" : "")
         + (timed ? ", timed" : "")
+        + (leases ? ", leases" : "")
         + (successor ? ", a successor" : "")
         + (unbound ? ", unbound" : "")
         + (foundingIds ? ", founding ids" : "")

@@ -26,6 +26,9 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
       Bounds.of(3, 2).withSuccessor().withUnboundIncarnations();
 
   private static final Bounds TWO_EMPTIED = Bounds.of(3, 1).withEmptied(2).with(Event.PROPOSAL, 1);
+  static final Bounds LEASES =
+      Bounds.of(3, 2).withLeases(LeaseModel.PROLOGUE_STEPS + 2).with(Event.HEARTBEAT, 1);
+
   private static final String MIX = "Foundings Never Mix";
 
   /** All of them. */
@@ -43,6 +46,25 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
             Bounds.of(3, 2).with(Event.CRASH, 1).withoutPromises(),
             claimedAndNotDurable(),
             "Leader Completeness"),
+        new Expedition(
+            "lease-no-wait", LEASES, LeaseModel.succeeded(LeaseModel.leased()), "Linearizability"),
+        new Expedition(
+            "lease-no-drift", LEASES, LeaseModel.succeeded(LeaseModel.leased()), "Linearizability"),
+        new Expedition(
+            "lease-any-release",
+            LEASES,
+            LeaseModel.succeeded(LeaseModel.leased()),
+            "Linearizability"),
+        new Expedition(
+            "lease-from-answer",
+            LEASES,
+            LeaseModel.succeeded(LeaseModel.granting()),
+            "Linearizability"),
+        new Expedition(
+            "lease-longer",
+            LEASES.withLeaseChange(LeaseModel.LONGER),
+            LeaseModel.succeeded(LeaseModel.leased()),
+            "Linearizability"),
         new Expedition("half", Bounds.of(2, 1).withoutPromises(), List.of(), "Election Safety"),
         new Expedition("completion", Bounds.of(3, 2), elect(1, 2, 1), "Durability"),
         new Expedition(

@@ -20,6 +20,8 @@ public final class Explore {
                                  how often each happens, 0 to 7 (default 0)
         --forward                proposals and reads are asked of followers too
         --timed                  time counts; with pre-vote and check-quorum
+        --leases                 timed, and begin where member 1 of three holds a lease; clocks drift
+        --succeeded              after --leases: begin where 2 has been elected without 1
         --wide                   2 proposals, a crash, a copy, a heartbeat, a read, and one each of
                                  what is 0 by default; forwarding; no change of membership
         --elected                begin where member 1 of three or more leads, with an entry committed
@@ -111,6 +113,11 @@ public final class Explore {
         case "--foundings" -> bounds = bounds.withEmptied(Integer.parseInt(args[++i]));
         case "--disks-return" -> bounds = bounds.withReturningDisks();
         case "--timed" -> bounds = bounds.withTime();
+        case "--leases" -> {
+          bounds = bounds.withLeases(Bounds.MOST);
+          prologue = LeaseModel.leased();
+        }
+        case "--succeeded" -> prologue = LeaseModel.succeeded(prologue);
         case "--wide" -> bounds = wide(bounds);
         case "--late-applies" -> bounds = bounds.withLateApplies();
         case "--one-entry-per-append" -> bounds = bounds.withOneEntryPerAppend();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.explorer.Bounds.Event;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.MembershipChange;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,6 +73,20 @@ class ExplorerTest {
             "corrupt entries, and snapshots in their place",
             Bounds.of(3, 2).withCorruptEntries(2).with(Event.COMPACTION, 1).with(Event.CRASH, 1),
             Expedition.elected()),
+        Arguments.of(
+            "a lease, a transfer and a crash",
+            Expedition.LEASES
+                .with(Event.TRANSFER, 1)
+                .with(Event.CRASH, 1)
+                .withLeaseChange(LeaseReads.OFF),
+            LeaseModel.leased()),
+        Arguments.of(
+            "a lease and a successor",
+            Expedition.LEASES
+                .with(Event.READ, 1)
+                .withForwarding()
+                .withLeaseChange(LeaseModel.LONGER),
+            LeaseModel.succeeded(LeaseModel.granting())),
         Arguments.of(
             "elections in time",
             Bounds.of(3, 2).with(Event.HEARTBEAT, 4).with(Event.TRANSFER, 1).withTime(),

@@ -2,6 +2,7 @@
 package dev.balsa.raft.explorer;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -119,7 +120,12 @@ final class Turn {
     Membership founders =
         bounds.isUnbound() || isSuccessor ? TestNode.voters(voters) : TestNode.boundVoters(voters);
     SnapshotMetadata nothing =
-        SnapshotMetadata.bootstrap(founders.withFeatureLevel(bounds.hasSuccessor() ? 1 : 0));
+        SnapshotMetadata.bootstrap(
+            bounds.hasLeases()
+                ? founders
+                    .withFeatureLevel(LeaseReads.FEATURE_LEVEL)
+                    .withLeaseReads(LeaseModel.FIRST)
+                : founders.withFeatureLevel(bounds.hasSuccessor() ? 1 : 0));
     return new FullLog(new LogImage(HardState.EMPTY, nothing));
   }
 
@@ -199,13 +205,26 @@ final class Turn {
                   ? FoundingChecks.command(argument, node.status())
                   : command(argument));
       case READ -> node.readIndex(new RequestId(1, argument + 1));
-      case CHANGE -> node.proposeMembership(bounds.change(argument));
+      case CHANGE -> {
+        if (bounds.leaseChange() != null) {
+          node.proposeLeaseReads(bounds.leaseChange());
+        } else {
+          node.proposeMembership(bounds.change(argument));
+        }
+      }
       case COMPACT -> compact();
       case FETCH -> fetched(content);
       case TRANSFER -> node.transferLeadership(argument);
       case FORWARD -> node.forward(new RequestId(1, argument + 1), command(argument));
       case REPAIR -> repair(argument);
-      case LIMIT -> node.setInflightLimits(argument == 0 ? 1 : 512, argument == 0 ? 1 : 1 << 20);
+      case LIMIT -> {
+        if (bounds.hasLeases()) {
+          node.observeClock(
+              LeaseModel.clockOf(node.status().self().id(), argument - LeaseModel.READING));
+        } else {
+          node.setInflightLimits(argument == 0 ? 1 : 512, argument == 0 ? 1 : 1 << 20);
+        }
+      }
       case CRASH, SWAP -> throw new AssertionError("ends the node");
     }
   }

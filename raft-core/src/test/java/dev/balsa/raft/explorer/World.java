@@ -73,6 +73,9 @@ final class World {
         }
       }
     }
+    if (bounds.hasLeases() && isLeft(state, Event.LIMIT)) {
+      visitor.accept(Input.LIMIT.code(LeaseModel.STEP));
+    }
     for (int i = 0; i < size; i++) {
       forEachActionOf(i, state, visitor);
     }
@@ -99,7 +102,9 @@ final class World {
       }
     } else {
       forEachTransfer(position, state, visitor);
-      if (isLeft(state, Event.LIMIT)) {
+      if (bounds.hasLeases()) {
+        visitor.accept(at | Input.LIMIT.code(LeaseModel.READING + used(state, Event.LIMIT)));
+      } else if (isLeft(state, Event.LIMIT)) {
         visitor.accept(at | Input.LIMIT.code(used(state, Event.LIMIT)));
       }
       if (isLeft(state, Event.PROPOSAL)) {
@@ -198,7 +203,7 @@ final class World {
       case COMPACT -> Event.COMPACTION;
       case TRANSFER -> Event.TRANSFER;
       case REPAIR -> Input.argumentOf(action) == Corruption.COPY ? null : Event.REPAIR;
-      case LIMIT -> Event.LIMIT;
+      case LIMIT -> Input.argumentOf(action) >= LeaseModel.READING ? null : Event.LIMIT;
       case READ -> Event.READ;
       case CHANGE -> Event.CHANGE;
       case CRASH -> Event.CRASH;
@@ -215,6 +220,11 @@ final class World {
    * @throws SafetyViolation naming the property that is broken
    */
   int successor(int[] state, int length, int action, int[] next) {
+    if (action == Input.LIMIT.code(LeaseModel.STEP)) {
+      System.arraycopy(state, 0, next, 0, length);
+      next[size + 1] += 1 << BITS_PER_EVENT * Event.LIMIT.ordinal();
+      return length;
+    }
     int acted = action >>> MEMBER_SHIFT & 3;
     int input = action & (1 << MEMBER_SHIFT) - 1;
     Catalogue.Step step = catalogue.step(state[acted], input);
@@ -274,6 +284,9 @@ final class World {
       foundings.check(state[size], members);
     } else {
       Historian.requireLogMatching(members);
+      if (bounds.hasLeases()) {
+        LeaseModel.check(members, used(state, Event.LIMIT), catalogue.chronicle(state[size]));
+      }
     }
   }
 
@@ -292,6 +305,9 @@ final class World {
     int argument = Input.argumentOf(action);
     if (input == Input.REPAIR && argument > 0) {
       return id + " " + Corruption.describe(argument);
+    }
+    if (input == Input.LIMIT && bounds.hasLeases()) {
+      return LeaseModel.describe(id, argument);
     }
     String object =
         switch (input) {

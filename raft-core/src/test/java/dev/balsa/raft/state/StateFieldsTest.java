@@ -37,9 +37,14 @@ class StateFieldsTest {
   /** For what is hardly ever seen, because it only lasts until the next Ready. */
   private static final Map<String, Object> SAMPLES =
       Map.of(
-          "SnapshotMetadata", SNAPSHOT,
-          "SnapshotFetch", new SnapshotFetch(TestNode.memberId(2), SNAPSHOT),
-          "Compaction", new Persist.Compaction(SNAPSHOT, 1));
+          "SnapshotMetadata",
+          SNAPSHOT,
+          "MemberId",
+          TestNode.memberId(2),
+          "SnapshotFetch",
+          new SnapshotFetch(TestNode.memberId(2), SNAPSHOT),
+          "Compaction",
+          new Persist.Compaction(SNAPSHOT, 1));
 
   /** Asked anew, each field would be prepared for access anew. */
   private static final ClassValue<List<Field>> FIELDS =

@@ -350,7 +350,7 @@ public final class GroupApplier<R> {
   /** Serves a read that asks no other member, once the index that it names is applied. */
   public void readLocally(Read<?> read) {
     boolean hadParked = hasParked;
-    read(read.minIndex, new ReadBatch(new ArrayList<>(List.of(read))));
+    read(Math.max(read.minIndex, read.leaseIndex), new ReadBatch(new ArrayList<>(List.of(read))));
     if (hasParked && !hadParked) {
       // The loop of an idle group may have no further iteration in which to start the timeout.
       group.post(group::touch);
@@ -408,7 +408,14 @@ public final class GroupApplier<R> {
     hasParked = !parked.isEmpty();
   }
 
-  private void serve(ReadBatch batch) {
+  void serve(ReadBatch batch) {
+    // A batch holds reads of one kind.
+    Read<?> first = batch.reads().get(0);
+    if (!first.isLocal) {
+      (first.leaseIndex > 0 ? context.metrics.leaseReads : context.metrics.readIndexReads)
+          .add(batch.reads().size());
+    }
+
     context.metrics.readsServed.add(batch.reads().size());
     batch.serve(applied);
   }

@@ -2,6 +2,8 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.RawNode;
+import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.lease.ReadLease;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.Message;
@@ -16,6 +18,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.NanoClock;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -69,7 +72,15 @@ public final class GroupCore {
 
   @SuppressWarnings("deprecation") // a host's trace has always had the clock's reading
   public void tick(long nowNanos, int ticks) {
+    raw.observeClock(nowNanos);
     raw.tick(nowNanos, ticks);
+  }
+
+  /** Call it just before {@link #takeReady}. Reads the clock only if leases need it. */
+  public void observe(NanoClock clock) {
+    if (raw.needsClock()) {
+      raw.observeClock(clock.nanoTime());
+    }
   }
 
   /** Schedules no iteration: it causes no Ready, and reaches all groups of a host at once. */
@@ -132,6 +143,10 @@ public final class GroupCore {
 
   public ProposeResult leaveJoint(@Nullable EntryId expected) {
     return input().leaveJoint(expected);
+  }
+
+  public ProposeResult proposeLeaseReads(LeaseReads settings) {
+    return input().proposeLeaseReads(settings);
   }
 
   public ProposeResult raiseFeatureLevel(int level) {
@@ -222,6 +237,10 @@ public final class GroupCore {
   }
 
   // ---------------------------------------------------------------- queries
+
+  public @Nullable ReadLease readLease() {
+    return raw.needsClock() ? raw.readLease() : null;
+  }
 
   public Status status() {
     return raw.status();

@@ -62,6 +62,12 @@ public final class Meters {
   @Help(unit = "reads", text = "Reads answered")
   public final Count readsServed = new Count();
 
+  @Help(unit = "reads", text = "Linearizable reads answered from this member's lease")
+  public final Count leaseReads = new Count();
+
+  @Help(unit = "reads", text = "Linearizable reads answered after a ReadIndex request")
+  public final Count readIndexReads = new Count();
+
   @Help(unit = "batches", text = "ReadIndex requests")
   public final Count readBatches = new Count();
 

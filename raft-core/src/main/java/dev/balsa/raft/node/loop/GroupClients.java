@@ -151,9 +151,10 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding())) {
       Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
       endings.end(() -> read.refuse(refusal));
-    } else if (read.isLocal) {
+    } else if (read.isLocal || (read.leaseIndex > 0 && !core.isRestoring())) {
       endings.end(() -> parts.applier().readLocally(read));
     } else {
+      read.leaseIndex = 0;
       reads.add(read);
     }
   }

@@ -84,6 +84,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupEventLog events;
   private final GroupAccess access;
   private final LeaderTerm leaderTerm;
+  private final GroupLeases leases;
   private final MemberPolls polls;
   private final LeaderPlacement placement;
   private final GroupGates gates;
@@ -143,6 +144,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.leaderTerm = new LeaderTerm(this, context.listener);
     MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
+    Signal signal = new Signal(host.signals(), this::onRequests);
+    this.requests = new RequestInbox(host.openFutures(), signal::raise);
+    this.leases = new GroupLeases(context, shared, clients, sleep, requests);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
         new PartTable(
@@ -176,10 +180,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             placement,
             new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
             new ParkedReads(context, this, core, applier),
+            leases,
             leaderTerm);
     this.requestHandler = this::onRequest;
-    Signal signal = new Signal(host.signals(), this::onRequests);
-    this.requests = new RequestInbox(host.openFutures(), signal::raise);
+
     this.access = new GroupAccess(status::last, context.options.checkQuorum());
     this.gates = new GroupGates(context, gate.share());
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
@@ -207,6 +211,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public MemberPolls polls() {
     return polls;
+  }
+
+  public GroupLeases leases() {
+    return leases;
   }
 
   public LeaderTerm leaderTerm() {
@@ -490,7 +498,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     }
     passTime();
     clients.flush();
+    core.observe(context.clock);
     ready = core.takeReady();
+    leases.publish();
     int sent = work.sendEarly(ready);
     sent += sleep.advance(ready, clients.isIdle() && repair.isIdle());
     if (sleep.isAsleep()) {
@@ -564,6 +574,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Ends, on {@code callbacks}, what a stuck loop or apply worker never would. For any thread. */
   public void abort(Executor callbacks) {
     leaderTerm.abort(callbacks);
+    leases.abort(callbacks);
     host.delays().abort(health, callbacks);
     requests.refuseAll(callbacks);
   }

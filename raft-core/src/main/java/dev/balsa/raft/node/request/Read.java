@@ -22,6 +22,9 @@ public final class Read<T> extends Request<T> {
   /** The index that a local read waits for; 0 if it does not wait. */
   public final long minIndex;
 
+  /** The index that a lease has given it; 0 if none has. Set before it is queued. */
+  public long leaseIndex;
+
   public Read(
       RequestGate gate, boolean isLocal, LongFunction<T> query, CompletableFuture<T> future) {
     this(gate, isLocal, 0, query, future);
