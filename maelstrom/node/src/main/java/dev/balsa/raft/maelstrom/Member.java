@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.machine.Database;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.ErrorCode;
@@ -82,6 +83,7 @@ final class Member implements AutoCloseable {
    */
   static Member start(String self, PeerNames peers, Path directory, FileSystem disk, Lines lines)
       throws IOException {
+    LeaseReads leases = leaseReads(System.getenv("BALSA_LEASE_MILLIS"));
     long id = peers.idOf(self);
     Members members = peers.members();
     WalConfig config = WalConfig.of(directory).withFileSystem(disk).withSegmentBytes(SEGMENT_BYTES);
@@ -98,6 +100,7 @@ final class Member implements AutoCloseable {
             .bootstrap(members)
             .options(OPTIONS)
             .start();
+    raft.setLeaseReads(leases);
     // No other directory and no other start of this one has these three.
     String idPrefix =
         self
@@ -107,6 +110,22 @@ final class Member implements AutoCloseable {
             + identity.bootEpoch()
             + "-";
     return new Member(lines, transport, database, raft, idPrefix);
+  }
+
+  /** Parses BALSA_LEASE_MILLIS; null or empty means off. */
+  static LeaseReads leaseReads(String millis) {
+    if (millis == null || millis.isEmpty()) {
+      return LeaseReads.OFF;
+    }
+    try {
+      return LeaseReads.ofMillis(Long.parseLong(millis));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "BALSA_LEASE_MILLIS must be a number from 0 (off) to 10000, but is '"
+              + millis
+              + "'; try 200",
+          e);
+    }
   }
 
   /** Another member said something. */

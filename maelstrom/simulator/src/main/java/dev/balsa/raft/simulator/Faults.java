@@ -157,7 +157,8 @@ public final class Faults {
   /**
    * These faults, with the options, further groups and checks of a focused profile.
    *
-   * @param profile {@code sessions}, {@code durable}, {@code group-churn} or {@code sleep}
+   * @param profile {@code sessions}, {@code durable}, {@code group-churn}, {@code sleep} or {@code
+   *     leases}
    * @throws IllegalArgumentException if it is none of these
    */
   public Faults focusedOn(String profile) {
@@ -167,7 +168,7 @@ public final class Faults {
       }
     }
     throw new IllegalArgumentException(
-        "there is no focus " + profile + "; use sessions, durable, group-churn or sleep");
+        "there is no focus " + profile + "; use sessions, durable, group-churn, sleep or leases");
   }
 
   /** The name that was given to {@link #focusedOn}; empty if none was. */

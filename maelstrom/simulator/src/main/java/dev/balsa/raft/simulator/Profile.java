@@ -25,6 +25,35 @@ public record Profile(String name, String story, int members, Duration duration,
   public static final Profile SWARM =
       new Profile("swarm", "each seed draws which faults it has", 5, MINUTE, Faults.swarm());
 
+  private static final Profile LEASES =
+      new Profile(
+          "leases",
+          "lease reads amid clock drift within the bound, pauses, partitions, transfers and restarts",
+          5,
+          HALF_MINUTE,
+          Faults.focused(
+              Focus.LEASES,
+              List.of(FaultKind.TRANSFER),
+              FaultKind.PAUSE,
+              FaultKind.CRASH,
+              FaultKind.HALVES,
+              FaultKind.DELAY,
+              FaultKind.REORDERING,
+              FaultKind.STALE_REPLIES,
+              FaultKind.CONNECTION_RESET,
+              FaultKind.SLOW_DISK,
+              FaultKind.DEMOTION,
+              FaultKind.PROMOTION));
+
+  /** It is expected to fail, so it is not one of {@link #all}. */
+  private static final Profile LEASES_BAD_CLOCKS =
+      new Profile(
+          "leases-bad-clocks",
+          "leases with clock drift beyond the bound",
+          LEASES.members,
+          LEASES.duration,
+          LEASES.faults.focusedOn("leases-bad-clocks"));
+
   private static final List<Profile> ALL =
       List.of(
           SWARM,
@@ -404,7 +433,8 @@ public record Profile(String name, String story, int members, Duration duration,
                       FaultKind.PAUSE,
                       FaultKind.LOSS,
                       FaultKind.OLD_MESSAGES,
-                      FaultKind.CONNECTION_RESET)));
+                      FaultKind.CONNECTION_RESET)),
+          LEASES);
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));
@@ -426,6 +456,9 @@ public record Profile(String name, String story, int members, Duration duration,
    * @throws IllegalArgumentException if there is none; the message lists the valid names
    */
   public static Profile named(String name) {
+    if (name.equals(LEASES_BAD_CLOCKS.name)) {
+      return LEASES_BAD_CLOCKS;
+    }
     String resolved = ProfileAliases.resolve(name);
     for (Profile profile : ALL) {
       if (profile.name.equals(resolved)) {

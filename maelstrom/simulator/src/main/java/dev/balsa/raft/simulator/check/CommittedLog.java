@@ -32,7 +32,7 @@ public final class CommittedLog implements Checker {
   }
 
   /** The highest commit index that anybody has had; its entry may not be known yet. */
-  long highestCommit() {
+  public long highestCommit() {
     return terms.size();
   }
 

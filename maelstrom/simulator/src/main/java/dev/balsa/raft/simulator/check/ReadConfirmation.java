@@ -65,6 +65,10 @@ public final class ReadConfirmation implements Checker {
           view.isLeader()
               ? own.questions.get(new Question(answer.route().to(), answer.request()))
               : null;
+      if (asked != null && view.membership().leaseReads().isOn()) {
+        // A lease takes the place of the round. ReadIndexes checks the index in the answer.
+        return;
+      }
       if (asked == null
           || !Quorums.isQuorum(
               view.membership(),

@@ -11,7 +11,11 @@ public enum Focus {
   SESSIONS(100, 100, 400, 2_000, 100, 100, 1_000),
   DURABLE(150, 15, 60, 400, 50, 20, 2_000),
   GROUP_CHURN(100, 20, 30, 400, 60, 40, 2_000),
-  SLEEP(150, 6, 8, 200, 0, 0, 3_000);
+  SLEEP(150, 6, 8, 200, 0, 0, 3_000),
+  LEASES(150, 40, 200, 2_000, 20, 20, 1_000),
+
+  /** As {@link #LEASES}, but the clocks drift by more than the stated bound. */
+  LEASES_BAD_CLOCKS(150, 40, 200, 2_000, 20, 20, 1_000);
 
   /**
    * A {@link #SLEEP} run has rounds of this length. Things happen only in a round's opening, since
@@ -52,6 +56,10 @@ public enum Focus {
     this.maxDownNanos = maxDownMillis * 1_000_000L;
   }
 
+  boolean hasLeases() {
+    return this == LEASES || this == LEASES_BAD_CLOCKS;
+  }
+
   /** Whether shards are to be left alone at this time. */
   boolean isQuiet(long nanos) {
     return this == SLEEP && nanos % ROUND_NANOS >= OPENING_NANOS;
@@ -59,7 +67,7 @@ public enum Focus {
 
   /** How many shards exist at a time. Those that sleep cost nothing. */
   int maxShards() {
-    return this == SLEEP ? 6 : 3;
+    return this == SLEEP ? 6 : hasLeases() ? 1 : 3;
   }
 
   /** The name of its profile; empty for {@link #NONE}. */

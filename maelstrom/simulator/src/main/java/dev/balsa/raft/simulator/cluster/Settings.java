@@ -55,6 +55,10 @@ public final class Settings {
     if (own.oneIn(3)) {
       builder.loops(2).logOnLoop(false).applyOnLoop(false);
     }
+    if (focus.hasLeases()) {
+      // CheckQuorum deposes an isolated leader, often before its lease could do harm.
+      builder.checkQuorum(own.oneIn(3));
+    }
     return focus == Focus.SLEEP ? builder.preVote(true).checkQuorum(true) : builder;
   }
 

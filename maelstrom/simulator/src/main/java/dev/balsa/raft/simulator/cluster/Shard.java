@@ -270,6 +270,8 @@ final class Shard {
       replica.member.run(() -> node.transferLeadership(0));
     } else if (isOpen && chance.oneIn(40)) {
       replica.member.run(node::takeSnapshot);
+    } else if (isOpen && focus.hasLeases() && chance.oneIn(5)) {
+      replica.member.run(() -> node.setLeaseReads(LeaseScenario.drawSettings(chance, focus)));
     } else if (stopped != null && chance.oneIn(40)) {
       clients.callStopped(replica, stopped);
     } else {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
@@ -66,6 +67,7 @@ public final class SimulatedMember<R>
   private boolean stopped;
   private boolean isOfNextVersion;
   private Runnable onNextCrash;
+  private Runnable onNextHeartbeat;
 
   /**
    * A member that has not been started.
@@ -401,6 +403,11 @@ public final class SimulatedMember<R>
     start();
   }
 
+  /** Runs the action once, when the member next sends a heartbeat of the main group. */
+  void onNextHeartbeat(Runnable action) {
+    onNextHeartbeat = action;
+  }
+
   /** Lets this happen with the next crash. */
   public void onNextCrash(Runnable action) {
     onNextCrash = action;
@@ -555,5 +562,9 @@ public final class SimulatedMember<R>
     }
     world.checkers().onSend(observed, message);
     world.maybeInspect(this, message);
+    if (onNextHeartbeat != null && message instanceof Heartbeat beat && beat.needsAck()) {
+      onNextHeartbeat.run();
+      onNextHeartbeat = null;
+    }
   }
 }

@@ -87,6 +87,10 @@ public final class World<R> {
   private final Conversation<R> conversation;
   private final Machines<R> machines;
   private Consumer<SimulatedMember<R>> onCrash = member -> {};
+
+  /** Null unless the run focuses on lease reads. */
+  private LeaseScenario leases;
+
   private long crashes;
   private long extraClients;
   private boolean open = true;
@@ -174,6 +178,10 @@ public final class World<R> {
     members.forEach(SimulatedMember::start);
     clients.forEach(Client::thinkAndCall);
     shards.begin();
+    if (setup.focus.hasLeases()) {
+      leases = new LeaseScenario(this);
+      leases.begin();
+    }
   }
 
   /** Lets time pass until then, or until something is wrong. */
@@ -186,6 +194,9 @@ public final class World<R> {
   /** No more calls of the clients, and no new faults. */
   public void close() {
     open = false;
+    if (leases != null) {
+      leases.heal();
+    }
   }
 
   // ---------------------------------------------------------------- what the parts share

@@ -62,6 +62,8 @@ final class Hunt {
           "durable",
           "sleep",
           "sleep",
+          "lease",
+          "leases",
           "fence",
           "group-churn",
           "restart",

@@ -10,7 +10,9 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +33,7 @@ class FocusedProfilesTest {
       durable     | crash in;install;fetched .*group=[2-9];stop ended;delete ended
       group-churn | rejoin ended;delete ended;the group has stopped;group [2-9]: read \\D*\\d;stopped node
       sleep       | Sleep.*ACCEPT;Sleep.*WAKE;revoked=.\\d;rejoin ended
+      leases      | leases.* [4-6]\\d\\d ms;pause;TimeoutNow;start.*run 2
       """)
   void passesAndReachesItsSituations(String name, String situations) {
     Profile profile = Profile.named(name);
@@ -50,6 +53,26 @@ class FocusedProfilesTest {
       assertThat(result.isVacuous()).as("seed %d is vacuous", seed).isFalse();
     }
     assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void driftBeyondTheBoundOfLeasesCausesAStaleRead() {
+    Profile profile = Profile.named("leases-bad-clocks");
+    assertThat(
+            LongStream.rangeClosed(1, 30)
+                .mapToObj(
+                    seed ->
+                        Simulate.builtIn(profile, seed)
+                            .simulation()
+                            .faults(profile.faults())
+                            .duration(profile.duration())
+                            .run(seed)
+                            .violation())
+                .filter(Objects::nonNull)
+                .findFirst())
+        .get()
+        .asString()
+        .contains("Linearizability");
   }
 
   @Test
