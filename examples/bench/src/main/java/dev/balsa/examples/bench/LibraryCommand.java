@@ -31,7 +31,8 @@ import picocli.CommandLine.Spec;
           + " state machine does nothing. Commands are proposed within the leader's process, so many at"
           + " a time; each is measured until it is committed and applied there.",
       "Each figure is the median over the rounds; the CPU time is that of all processes.",
-      "With --modes remote and --against jraft-rpc, a client in a fourth process proposes."
+      "With --modes remote and --against jraft-rpc, a client in a fourth process proposes.",
+      "With BALSA_JAVA_OPTS=-Dbench.blocking=true, threads wait for the requests instead of callbacks."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class)

@@ -77,7 +77,7 @@ class LibraryCommandTest {
         run(
             "library",
             "--dir=" + directory,
-            "--modes=groups,sessions,remote,follower,reads,fdatasync,leader",
+            "--modes=groups,sessions,remote,follower,reads,lease-reads,fdatasync,leader",
             "--groups=3",
             "--sessions=2",
             "--outstanding=4",
@@ -88,7 +88,9 @@ class LibraryCommandTest {
 
     assertThat(status).as(err.toString()).isZero();
     for (String mode :
-        new String[] {"groups", "sessions", "remote", "follower", "reads", "fdatasync"}) {
+        new String[] {
+          "groups", "sessions", "remote", "follower", "reads", "lease-reads", "fdatasync"
+        }) {
       assertThat(out.toString())
           .containsPattern("ops/s, 4 outstanding +[0-9.]+x +" + mode + " / balsa");
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench.library;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
@@ -54,6 +55,10 @@ final class LibraryMember {
     List<RaftNode<Void>> nodes = new ArrayList<>();
     for (int id = 1; id <= (setup.mode() == Mode.GROUPS ? setup.groups() : 1); id++) {
       nodes.add(host.group(id, new Nothing()));
+    }
+    if (setup.mode() == Mode.LEASE_READS) {
+      RaftNode<Void> node = nodes.get(0);
+      node.setLeaseReads(LeaseReads.ofMillis(200));
     }
     return new GroupProposer(List.copyOf(nodes));
   }

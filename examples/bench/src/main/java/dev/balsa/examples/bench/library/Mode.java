@@ -13,6 +13,10 @@ public enum Mode {
   FOLLOWER,
   /** Makes linearizable reads at the leader. */
   READS,
+
+  /** The same with lease reads on. */
+  LEASE_READS,
+
   /** Proposes on one host to many groups in rotation. Their leaders are spread over all hosts. */
   GROUPS,
   /** Proposes typed commands at the leader, through several sessions in rotation. */
@@ -30,6 +34,6 @@ public enum Mode {
   /** Its name on the command line and in reports. */
   @Override
   public String toString() {
-    return name().toLowerCase(Locale.ROOT);
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

@@ -17,6 +17,9 @@ public enum Peer {
   JRAFT("JRaftMember"),
   /** SOFAJRaft, with the load from a fourth process through its own RPC. */
   JRAFT_RPC("JRaftRpc"),
+
+  /** SOFAJRaft, with lease reads at the leader in place of commands. */
+  JRAFT_LEASE("JRaftLeaseReads"),
   /** Apache Ratis. */
   RATIS("RatisMember"),
   /** Aeron Cluster. */

@@ -5,6 +5,7 @@ import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Measurement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -18,6 +19,12 @@ import org.HdrHistogram.Histogram;
  */
 final class ProposalLoad {
   private static final Duration DRAIN = Duration.ofSeconds(30);
+
+  /**
+   * Whether threads wait for the requests. Otherwise each request is made by a callback of the
+   * last.
+   */
+  private static final boolean IS_BLOCKING = Boolean.getBoolean("bench.blocking");
 
   private final Function<byte[], CompletableFuture<?>> request;
   private final byte[] payload;
@@ -39,7 +46,11 @@ final class ProposalLoad {
     open = new CountDownLatch(outstanding);
     long begin = System.nanoTime();
     for (int i = 0; i < outstanding; i++) {
-      next();
+      if (IS_BLOCKING) {
+        new Thread(this::callAndWait, "load").start();
+      } else {
+        next();
+      }
     }
     Thread.sleep(time.toMillis());
     isOver = true;
@@ -49,6 +60,20 @@ final class ProposalLoad {
           open.getCount() + " commands have not ended " + DRAIN.toSeconds() + " s after the load");
     }
     return Measurement.of(latencies, seconds, errors.get(), Double.NaN, Double.NaN);
+  }
+
+  private void callAndWait() {
+    try {
+      while (!isOver) {
+        long begin = System.nanoTime();
+        request.apply(payload.clone()).join();
+        latencies.recordValue(System.nanoTime() - begin);
+      }
+    } catch (CompletionException e) {
+      errors.incrementAndGet();
+    } finally {
+      open.countDown();
+    }
   }
 
   private void next() {

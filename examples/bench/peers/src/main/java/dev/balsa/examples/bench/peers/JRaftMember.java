@@ -13,6 +13,7 @@ import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.option.ReadOnlyOption;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import dev.balsa.examples.bench.library.LoadProtocol;
@@ -34,10 +35,14 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class JRaftMember implements Proposer {
-  private final Node node;
+  final Node node;
   final BoltRpcServer server;
 
   JRaftMember(MemberArguments arguments) throws IOException {
+    this(arguments, ReadOnlyOption.ReadOnlySafe);
+  }
+
+  JRaftMember(MemberArguments arguments, ReadOnlyOption reads) throws IOException {
     Path directory = Files.createDirectories(arguments.directory());
     // Bolt would otherwise log below the user's home directory.
     System.setProperty("logging.path", directory.toString());
@@ -54,6 +59,7 @@ final class JRaftMember implements Proposer {
     options.setRaftMetaUri(directory.resolve("meta").toString());
     options.getRaftOptions().setSync(true);
     options.getRaftOptions().setSyncMeta(true);
+    options.getRaftOptions().setReadOnlyOptions(reads);
 
     // The server that RaftGroupService would create, except that it binds to one address.
     server = new BoltRpcServer(new RpcServer(self.getIp(), self.getPort(), true));
