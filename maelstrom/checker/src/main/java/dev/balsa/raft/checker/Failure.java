@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Why a history is not linearizable: the smallest part of it that is not.
+ * Why a history is not linearizable: the shortest prefix of it that is not.
  *
  * <p>Up to the event before {@link #blocked} ended there is an order; there is none in which {@code
  * blocked} has taken effect by its end. So operations called later cannot matter and are left out.

@@ -48,6 +48,36 @@ public final class FailurePicture {
   /** The page's HTML, with bars labeled by {@code label}. Labels are plain text. */
   public static <I, O> String html(
       Failure<?, I, O> failure, Function<Operation<I, O>, String> label) {
+    return page(failure, 0, label);
+  }
+
+  /**
+   * The page's HTML for as few of the failure's operations as a search within {@code budget} finds.
+   * They fail at the same operation, and are not linearizable whichever of the others are put back.
+   * Runs on the calling thread.
+   *
+   * @param model the model with which the failure was found
+   */
+  public static <S, I, O> String shrunkHtml(
+      Model<S, I, O> model, Failure<S, I, O> failure, Budget budget) {
+    return shrunkHtml(model, failure, budget, one -> one.input() + result(one));
+  }
+
+  /**
+   * As {@link #shrunkHtml(Model, Failure, Budget)}, with bars labeled in plain text by {@code
+   * label}.
+   */
+  public static <S, I, O> String shrunkHtml(
+      Model<S, I, O> model,
+      Failure<S, I, O> failure,
+      Budget budget,
+      Function<Operation<I, O>, String> label) {
+    Failure<S, I, O> shrunk = Shrinker.shrink(model, failure, budget);
+    return page(shrunk, failure.operations().size() - shrunk.operations().size(), label);
+  }
+
+  private static <I, O> String page(
+      Failure<?, I, O> failure, int removed, Function<Operation<I, O>, String> label) {
     FailurePicture picture = new FailurePicture(failure);
     Map<Integer, String> labels = new HashMap<>();
     failure
@@ -56,10 +86,17 @@ public final class FailurePicture {
     failure
         .dismissed()
         .forEach(one -> labels.put(one.operation().id(), shorten(label.apply(one.operation()))));
+    if (removed > 0 && failure.operations().size() <= SHOWN) {
+      // What is left matters, even an operation of unknown outcome that the order does not use.
+      for (Operation<I, O> one : failure.operations()) {
+        picture.shown.put(one.id(), one);
+        labels.put(one.id(), shorten(label.apply(one)));
+      }
+    }
     String blocked = "#" + failure.blocked().id() + ": " + shorten(label.apply(failure.blocked()));
     return template()
         .replace("{title}", "No place for " + escape(blocked))
-        .replace("{introduction}", picture.introduction())
+        .replace("{introduction}", picture.introduction(removed))
         .replace(
             "{drawing}", new FailureDrawing(failure, order(picture), picture.hidden, labels).svg())
         .replace("{next}", picture.nextTable())
@@ -91,14 +128,25 @@ public final class FailurePicture {
     return operation.output() == null ? "" : " → " + operation.output();
   }
 
-  private String introduction() {
+  private String introduction(int removed) {
     StringBuilder text = new StringBuilder("<p>The history of <code>");
-    text.append(escape(failure.key())).append("</code> is not linearizable. Its ");
-    text.append(failure.operations().size());
+    text.append(escape(failure.key())).append("</code> is not linearizable. ");
+    int count = failure.operations().size();
     text.append(
-        " operations up to the red line are a smallest part that is not: however they are ");
-    text.append("ordered, the red one does not answer as a service would that did one after the ");
-    text.append("other.</p>");
+        count == 1
+            ? "One operation shows this: its result is impossible in the initial state.</p>"
+            : count
+                + " operations show this: no order that respects real time explains all results up to the red line.</p>");
+    if (removed > 0) {
+      text.append("<p class=\"soft\">Left out: ").append(removed);
+      text.append(" more that began before the red line. The violation remains whichever of them");
+      text.append(" are put back. The states below follow from the remaining operations.</p>");
+    }
+    int unused = count - hidden - shown.size();
+    if (unused > 0) {
+      text.append("<p class=\"soft\">Not drawn: ").append(unused);
+      text.append(" of unknown outcome that the order does not use.</p>");
+    }
     if (hidden > 0) {
       text.append("<p class=\"soft\">The first ").append(hidden);
       text.append(" operations of the order are not shown. They lead to the state <code>");

@@ -4,6 +4,7 @@ package dev.balsa.raft.harness.workload;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.checker.FailurePicture;
 import dev.balsa.raft.checker.History;
 import dev.balsa.raft.checker.Linearizability;
@@ -20,6 +21,8 @@ final class LinearizableKeyValue implements Workload {
   private static final int REQUESTS_PER_KEY = 150;
 
   private static final int VALUES = 5;
+
+  private static final Budget SHRINKING = Budget.STANDARD.steps(5_000_000).bytes(64L << 20);
 
   private static final int NO_SUCH_KEY = 20;
   private static final int MISMATCH = 22;
@@ -132,7 +135,8 @@ final class LinearizableKeyValue implements Workload {
           new Findings(
               Verdict.INVALID,
               details.put("failure", report.failure().toString()),
-              FailurePicture.html(report.failure(), LinearizableKeyValue::label));
+              FailurePicture.shrunkHtml(
+                  model, report.failure(), SHRINKING, LinearizableKeyValue::label));
     };
   }
 
