@@ -2,11 +2,13 @@
 package dev.balsa.raft.harness;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.balsa.raft.harness.history.JepsenLog;
 import dev.balsa.raft.harness.history.StoredHistory;
 import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.report.StoredResults;
 import dev.balsa.raft.harness.workload.Consistency;
 import dev.balsa.raft.harness.workload.Settings;
+import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
 import dev.balsa.raft.harness.workload.Workloads;
 import java.io.IOException;
@@ -29,7 +31,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     description =
         "Judges a stored history: the harness's history.jsonl, or Jepsen's EDN or JSON. Options default to"
-            + " those of the run if its results.json is beside the history. Exits with 0 if it is valid, 1 if not,"
+            + " those of the run if its results.json or jepsen.log is beside the history. Exits with 0 if it is valid, 1 if not,"
             + " and 2 if that is unknown or the file is malformed.")
 @NullMarked
 final class CheckCommand implements Callable<Integer> {
@@ -108,7 +110,7 @@ final class CheckCommand implements Callable<Integer> {
       throw new IOException(
           "--report " + report + " would replace the run's results; name another directory");
     }
-    JsonNode test = run.path("test");
+    JsonNode test = run.isEmpty() ? JepsenLog.optionsBeside(file) : run.path("test");
     String used =
         test.path("consistency-models")
             .asText(run.at("/workload/consistency-model").asText("strict-serializable"));
@@ -120,16 +122,30 @@ final class CheckCommand implements Callable<Integer> {
             ? TestCommand.leastAvailability(spec, availability)
             : test.path("availability").asDouble();
     String name = workload != null ? workload : test.path("workload").asText();
-    if (!name.isEmpty()) {
+    if (workload != null && !name.isEmpty()) {
       // Reports a misspelled name before the file is blamed for not fitting it.
       workload(name, settings);
     }
-    StoredHistory stored;
+    StoredHistory stored = read(file, name, run.isEmpty());
+    StoredResults results = check(file, stored, settings, least, run);
+    // A stale read at the end of an interrupted run is no violation.
+    return results.verdict() == Verdict.INVALID && stored.looksInterrupted()
+        ? check(file, read(file, name, false), settings, least, run)
+        : results;
+  }
+
+  private static StoredHistory read(Path file, String name, boolean mayAssumeFinalReads)
+      throws IOException {
     try {
-      stored = StoredHistory.read(file, name, run.isEmpty());
+      return StoredHistory.read(file, name, mayAssumeFinalReads);
     } catch (IllegalArgumentException e) {
       throw new IOException(file + ": " + e.getMessage(), e);
     }
+  }
+
+  private static StoredResults check(
+      Path file, StoredHistory stored, Settings settings, double least, JsonNode run)
+      throws IOException {
     try {
       return new StoredResults(stored, workload(stored.workload(), settings), least, run);
     } catch (RuntimeException e) {

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CheckCommandTest {
+  private static final String SEEK = "assign [0] :seek-to-beginning? true";
   private static final String STALE_REGISTER =
       """
       {:process 0, :type :invoke, :f :txn, :value [[:w :x 1]]}
@@ -120,6 +121,7 @@ class CheckCommandTest {
         "g-set; add 1; read nil | #{%s}; 1; 2",
         "broadcast; broadcast 1; read nil | (%s); 1; 2",
         "pn-counter; add -2; read nil | %s; -2; 0",
+        "g-counter; add 2; read nil | %s; 2; 0",
         "unique-ids; generate nil | 1; generate nil | %s; 2; 1",
         "echo; echo 1 | {:echo 1}; echo 2 | {:echo %s}; 2; 3",
         "txn-list-append; txn [[:append 1 2]]; txn [[:r 1 nil]] | [[:r 1 %s]]; [2]; nil"
@@ -146,6 +148,126 @@ class CheckCommandTest {
             "poll [[:poll]] | [[:poll {@}]]");
     assertThat(check(history.replace("@", "\"a\" [[0 5]]"))).isZero();
     assertThat(check(history.replace("@", ""))).isEqualTo(1);
+  }
+
+  private static String send(int offset) {
+    return "send [[:send \"0\" %1$d]] | [[:send \"0\" [%1$d %1$d]]]".formatted(offset);
+  }
+
+  private static String poll(String records) {
+    return "poll [[:poll]] | [[:poll {\"0\" [" + records + "]}]]";
+  }
+
+  @Test
+  void finalPollWithoutAResultProvesNothingAndHidesNoViolation() throws IOException {
+    String sends = events(send(0), send(1), send(2));
+    String end = events(SEEK, "poll [[:poll]]");
+    assertThat(check(sends + end, "--availability", "total")).isEqualTo(2);
+    assertThat(out.toString())
+        .contains("lacks results of the final polls", "UNKNOWN: 4 operations, 4 ok");
+    assertThat(check(sends + end + events(poll("")))).isEqualTo(2);
+    assertThat(check(sends + events(poll("[2 2]")) + end)).isEqualTo(2);
+    assertThat(check(events("poll [[:poll]]") + sends + events(poll("[2 2]")))).isEqualTo(1);
+    assertThat(check(sends + events(poll("[0 0]"), poll("[2 2]")) + end)).isEqualTo(1);
+    assertThat(check(sends + events(poll("[0 1]")) + end)).isEqualTo(1);
+  }
+
+  @Test
+  void consumerMayAdvanceInAnUnrecordedPollOrARebalance() throws IOException {
+    String sends = events(send(0), send(1), send(2));
+    String end =
+        events(poll("[2 2]"), "debug-topic-partitions [0]", SEEK, poll("[0 0] [1 1] [2 2]"));
+    assertThat(check(sends + events(poll("[0 0]"), "poll [[:poll]]") + end)).isZero();
+    assertThat(check(sends + events("subscribe [0]", poll("[0 0]")) + end)).isZero();
+    assertThat(check(sends + events(poll("[0 0]"), poll("")) + end)).isEqualTo(1);
+  }
+
+  @Test
+  void seekBeforeTheLastSendDoesNotStartTheFinalPolls() throws IOException {
+    assertThat(check(events(send(0), SEEK, poll("[0 0]"), send(1)))).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "read nil | []; broadcast; 0",
+        "read nil | 0; g-counter; 0",
+        "read nil | 0; lin-kv; 1",
+        "add 1; g-counter; 2",
+        "add 1, read nil; g-set; 1",
+        "add 1, read nil | 1, read nil | [1]; g-set; 2",
+        "write 1, read nil | [1]; lin-kv; 1",
+        "txn [[:r 1 nil]]; txn-rw-register; 0",
+        "write [1 2], write [3 4], read nil | [1 2]; lin-kv; 0",
+        "write [1 2], write [3 4], read nil | [1 2]; register; 1"
+      })
+  void ambiguousHistoryAsksForItsWorkload(String operations, String workload, int status)
+      throws IOException {
+    String history = events(operations.split(", ", -1));
+    assertThat(check(history)).isEqualTo(2);
+    assertThatThrownBy(() -> StoredHistory.read(directory.resolve("history.edn"), "", true))
+        .hasMessageContainingAll("ambiguous", "-w");
+    assertThat(check(history, "-w", workload)).isEqualTo(status);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "add 1, read nil | [1]; g-counter; must be an integer",
+        "add 1, read nil | 1; g-set; must be a collection",
+        "add 1, read nil | 1, read nil; ''; must be an integer",
+        "add [7 1], read [7 nil] | [7 #{1}]; ''; a read has a key only",
+        "send [[:send 0 1]]; ''; [offset message]",
+        "txn [[:w 1 1]] | nil; ''; the completed transaction",
+        "txn [[:r 1 nil]] | [[:r 1 2]]; txn-list-append; must return a list",
+        "read nil | {0 5}; bank; not supported"
+      })
+  void historyOfAnotherWorkloadIsNotInvalid(String operations, String workload, String error)
+      throws IOException {
+    assertThat(check(events(operations.split(", ", -1)), "-w", workload)).isEqualTo(2);
+    assertThatThrownBy(() -> StoredHistory.read(directory.resolve("history.edn"), workload, true))
+        .hasMessageContainingAll(error, "-w");
+  }
+
+  @Test
+  void staleReadAtTheEndOfAnInterruptedRunIsNotALoss() throws IOException {
+    String history = events("broadcast 1 :time 5", "read nil :time %s | %s");
+    assertThat(check(history.formatted("9", "[]"))).isEqualTo(2);
+    assertThat(out.toString()).contains("no final reads");
+    assertThat(check(history.formatted("9", "[1]"))).isZero();
+    assertThat(check(history.formatted("9", "[1 2]"))).isEqualTo(1);
+    assertThat(check(history.formatted("9 :final? true", "[]"))).isEqualTo(1);
+    assertThat(check(history.formatted("10000000000", "[]"))).isEqualTo(1);
+  }
+
+  @Test
+  void logOfMaelstromSuppliesWorkloadAndModels() throws IOException {
+    String log =
+        """
+        {:db #object[maelstrom.db]
+         :workload :txn-rw-register
+         :consistency-models
+         (:read-uncommitted :read-committed)}
+        """;
+    Files.writeString(directory.resolve("jepsen.log"), log);
+    assertThat(check(STALE_REGISTER)).isZero();
+    assertThat(check(events("txn [[:r 1 nil]]"))).isZero();
+    assertThat(check(STALE_REGISTER, "--consistency-models", "strict-serializable")).isEqualTo(1);
+    Files.writeString(directory.resolve("jepsen.log"), log.replace("maelstrom", "other"));
+    assertThat(check(STALE_REGISTER)).isEqualTo(1);
+    assertThat(out.toString()).contains("checked as strict-serializable");
+  }
+
+  @Test
+  void failurePageIsShrunk() throws IOException {
+    String history = events("write 1") + events("read nil | 1").repeat(50) + events("read nil");
+    assertThat(check(history, "--report", directory.toString())).isEqualTo(1);
+    assertThat(directory.resolve("failure.html"))
+        .content(StandardCharsets.UTF_8)
+        .contains(". 2 operations show this", "Left out: 50")
+        .doesNotContain("data-op=\"1\"", "smallest");
   }
 
   @Test

@@ -52,6 +52,9 @@ public final class KafkaCheck {
   private final Set<Placed> polled = new LinkedHashSet<>();
   private final Map<String, Long> furthestPolled = new HashMap<>();
 
+  /** Anything sent before this event may have been returned by a poll without a recorded result. */
+  private long lastUnrecordedPoll = -1;
+
   private KafkaCheck(History<Input, List<Placed>> history) {
     this.history = history;
   }
@@ -59,7 +62,7 @@ public final class KafkaCheck {
   /**
    * What is wrong: two records at one offset, a record at two, a record that nobody sent, a poll
    * that goes back or leaves something out, or a record behind which has been polled and that
-   * itself never was.
+   * itself never was. A successful poll with a null result is one whose result was not recorded.
    */
   public static List<String> check(History<Input, List<Placed>> history) {
     return new KafkaCheck(history).run();
@@ -71,12 +74,14 @@ public final class KafkaCheck {
       if (one.input().key() != null) {
         sent.put(one.input().value(), one);
       }
-      if (one.outcome() == Outcome.OK) {
+      if (one.output() != null) {
         one.output().forEach(this::place);
+      } else if (one.outcome() == Outcome.OK) {
+        lastUnrecordedPoll = Math.max(lastUnrecordedPoll, one.deadline());
       }
     }
     for (Operation<Input, List<Placed>> one : history) {
-      if (one.outcome() == Outcome.OK && one.input().key() == null) {
+      if (one.output() != null && one.input().key() == null) {
         inspectPoll(one, sent);
       }
     }
@@ -118,7 +123,9 @@ public final class KafkaCheck {
 
   private void findLost() {
     for (Operation<Input, List<Placed>> one : history) {
-      if (one.outcome() == Outcome.OK && one.input().key() != null) {
+      if (one.outcome() == Outcome.OK
+          && one.input().key() != null
+          && one.call().event() > lastUnrecordedPoll) {
         for (Placed record : one.output()) {
           if (record.offset < furthestPolled.getOrDefault(record.key, -1L)
               && !polled.contains(record)) {

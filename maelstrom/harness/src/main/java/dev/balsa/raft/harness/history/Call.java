@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param entry where it begins
  * @param start orders the call among all events; at the same position, calls come before ends
  * @param end null if it never ended
- * @param reply the result if the outcome is OK, and otherwise the error, if any
+ * @param reply the result if the outcome is OK (null if it was not recorded), and otherwise the
+ *     error, if any
  */
 @NullMarked
 record Call(

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.harness.history;
 
+import static dev.balsa.raft.harness.history.JepsenOperation.isPair;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -20,87 +22,34 @@ import org.jspecify.annotations.Nullable;
 /** Pairs Jepsen's invocations with their completions, and turns them into Maelstrom's messages. */
 @NullMarked
 final class JepsenReader {
-  /** An invocation and its completion, if any. Positions in the file order the events. */
-  private static final class Pair {
-    final Entry invocation;
-    final Moment start;
-    @Nullable Entry completion;
-    @Nullable Moment end;
-
-    Pair(Entry invocation, Moment start) {
-      this.invocation = invocation;
-      this.start = start;
-    }
-
-    /** Elle's histories may leave out :f. */
-    String function() {
-      return invocation.value().path("f").asText("txn");
-    }
-
-    JsonNode argument() {
-      return valueOf(invocation);
-    }
-
-    JsonNode result() {
-      return completion == null ? NullNode.instance : valueOf(completion);
-    }
-
-    Outcome outcome() {
-      return switch (completion == null ? "info" : completion.value().path("type").asText()) {
-        case "ok" -> Outcome.OK;
-        case "fail" -> Outcome.FAILED;
-        default -> Outcome.UNKNOWN;
-      };
-    }
-  }
-
-  private final List<Pair> pairs = new ArrayList<>();
-  private final boolean isRegister;
-  private final boolean isKeyed;
-  private final boolean isCounter;
-  private final boolean isBroadcast;
+  private final List<JepsenOperation> pairs = new ArrayList<>();
+  private final DataType dataType;
 
   /** By kafka consumer, the offsets of its next poll, as far as the history shows them. */
   private final Map<Long, ObjectNode> offsets = new HashMap<>();
 
   private final Set<Long> rewound = new HashSet<>();
 
+  /** The consumers whose offsets a rebalance may move at any time. */
+  private final Set<Long> subscribed = new HashSet<>();
+
+  /** The last event of any send. Only a seek after it starts the final polls. */
+  private final long lastSend;
+
   /** {@code workload} settles what the operations leave ambiguous; empty if it is not known. */
   JepsenReader(List<Entry> entries, String workload) {
     pair(entries);
-    isBroadcast = workload.equals("broadcast") || has("broadcast");
-    isRegister =
-        workload.isEmpty()
-            ? !has("add") && !isBroadcast
-            : workload.equals("lin-kv") || workload.equals("register");
-    isKeyed = pairs.stream().filter(JepsenReader::isKeyed).count() * 2 > pairs.size();
-    isCounter =
-        workload.isEmpty()
-            ? pairs.stream()
-                .anyMatch(one -> one.function().equals("read") && one.result().isNumber())
-            : workload.endsWith("counter");
-  }
-
-  private static JsonNode valueOf(Entry entry) {
-    return entry.value().has("value") ? entry.value().get("value") : NullNode.instance;
-  }
-
-  private boolean has(String function) {
-    return pairs.stream().anyMatch(one -> one.function().equals(function));
-  }
-
-  private static boolean isPair(JsonNode value) {
-    return value.isArray() && value.size() == 2;
-  }
-
-  /** Whether the value looks like an independent-key tuple, [key value]. */
-  private static boolean isKeyed(Pair one) {
-    return isPair(one.argument())
-        && (!one.function().equals("cas") || isPair(one.argument().get(1)));
+    dataType = DataType.of(pairs, workload);
+    lastSend =
+        pairs.stream()
+            .filter(one -> one.is("send"))
+            .mapToLong(one -> (one.end == null ? one.start : one.end).event())
+            .max()
+            .orElse(-1);
   }
 
   private void pair(List<Entry> entries) {
-    Map<Long, Pair> open = new HashMap<>();
+    Map<Long, JepsenOperation> open = new HashMap<>();
     long event = 0;
     for (Entry entry : entries) {
       String type = entry.value().path("type").asText();
@@ -109,13 +58,13 @@ final class JepsenReader {
           ":type must be :invoke, :ok, :fail or :info");
       long process = entry.integer("process");
       Moment moment = new Moment(event++, entry.value().path("time").asLong());
-      Pair pair = open.remove(process);
+      JepsenOperation pair = open.remove(process);
       if (type.equals("invoke")) {
         if (pair != null) {
           throw entry.error(
               "the process has not completed its operation of line " + pair.invocation.line());
         }
-        pairs.add(new Pair(entry, moment));
+        pairs.add(new JepsenOperation(entry, moment));
         open.put(process, pairs.get(pairs.size() - 1));
       } else if (pair != null) {
         entry.require(
@@ -131,15 +80,20 @@ final class JepsenReader {
 
   List<Call> calls() {
     List<Call> calls = new ArrayList<>();
-    for (Pair one : pairs) {
+    for (JepsenOperation one : pairs) {
       long process = one.invocation.integer("process");
       if (Set.of("assign", "subscribe", "crash").contains(one.function())) {
         assign(one, process);
         continue;
       }
+      if (one.is("debug-topic-partitions")) {
+        continue;
+      }
       ObjectNode request = Json.body(one.function());
       ObjectNode reply = Json.body(one.function() + "_ok");
       translate(one, process, request, reply);
+      // Maelstrom stores its final polls as [[:poll]]. An empty result is [[:poll {}]].
+      ObjectNode recorded = one.is("poll") && !reply.has("msgs") ? null : reply;
       Call call =
           new Call(
               one.invocation,
@@ -148,7 +102,7 @@ final class JepsenReader {
               one.start,
               one.end,
               one.outcome(),
-              one.outcome() == Outcome.OK ? reply : error(one));
+              one.outcome() == Outcome.OK ? recorded : error(one));
       if (process >= 0 && one.invocation.value().path("final?").asBoolean()) {
         call = call.asFinal(process);
       } else if (rewound.contains(process) && one.function().equals("poll")) {
@@ -160,18 +114,25 @@ final class JepsenReader {
     return calls;
   }
 
-  private void assign(Pair one, long process) {
+  private void assign(JepsenOperation one, long process) {
     ObjectNode next = Json.object();
     if (one.outcome() == Outcome.OK
         && one.invocation.value().path("seek-to-beginning?").asBoolean()) {
       one.argument().forEach(key -> next.put(key.asText(), 0));
-      rewound.add(process);
+      if (one.start.event() > lastSend) {
+        rewound.add(process);
+      }
+    }
+    if (one.is("subscribe")) {
+      subscribed.add(process);
+    } else if (one.outcome() == Outcome.OK) {
+      subscribed.remove(process);
     }
     offsets.put(process, next);
   }
 
   /** Maelstrom writes an error as [name text]. Only these two say something about the state. */
-  private static @Nullable ObjectNode error(Pair one) {
+  private static @Nullable ObjectNode error(JepsenOperation one) {
     // The harness adds the whole reply, which may be a malformed one.
     if (one.completion != null && one.completion.value().get("reply") instanceof ObjectNode reply) {
       return reply;
@@ -185,25 +146,30 @@ final class JepsenReader {
     };
   }
 
-  private void translate(Pair one, long process, ObjectNode request, ObjectNode reply) {
+  private void translate(JepsenOperation one, long process, ObjectNode request, ObjectNode reply) {
     JsonNode argument = one.argument();
     JsonNode result = one.result();
     switch (one.function()) {
       case "read", "write", "cas" -> {
-        if (isRegister) {
+        if (dataType == DataType.REGISTER || dataType == DataType.KEYED_REGISTERS) {
           register(one, request, reply);
-        } else {
-          reply.set(isBroadcast ? "messages" : "value", result);
+        } else if (one.is("read")) {
+          read(one, reply);
         }
       }
-      case "add" -> request.set(isCounter ? "delta" : "element", argument);
+      case "add" -> request.set(dataType == DataType.COUNTER ? "delta" : "element", argument);
       case "broadcast" -> request.set("message", argument);
-      case "generate" -> reply.set("id", result);
+      case "generate" -> {
+        one.requireResult(true, "the id");
+        reply.set("id", result);
+      }
       case "echo" -> {
+        one.requireResult(true, "the reply");
         request.set("echo", argument);
         reply.set("echo", result.has("echo") ? result.get("echo") : result);
       }
       case "txn" -> {
+        one.requireResult(result.isArray(), "the completed transaction");
         request.set("txn", argument);
         reply.set("txn", result);
       }
@@ -212,12 +178,14 @@ final class JepsenReader {
             argument.size() == 1 && argument.path(0).size() == 3,
             ":value must be [[:send key message]]");
         request.put("key", argument.path(0).path(1).asText()).set("msg", argument.path(0).path(2));
+        one.requireResult(result.at("/0/2/0").isIntegralNumber(), "[[:send key [offset message]]]");
         reply.set("offset", result.path(0).path(2).get(0));
       }
       case "poll" -> poll(one, process, request, reply);
       case "commit_offsets" -> request.set("offsets", argument);
       case "list_committed_offsets" -> {
         request.set("keys", argument);
+        one.requireResult(result.isObject(), "a map of offsets");
         reply.set("offsets", result);
       }
       default ->
@@ -225,11 +193,29 @@ final class JepsenReader {
     }
   }
 
-  private void register(Pair one, ObjectNode request, ObjectNode reply) {
+  private void read(JepsenOperation one, ObjectNode reply) {
     one.invocation.require(
-        !isKeyed || isKeyed(one), ":value must be [key value], as on other lines");
-    JsonNode argument = isKeyed ? one.argument().get(1) : one.argument();
-    request.set("key", isKeyed ? one.argument().get(0) : new TextNode("register"));
+        !one.looksKeyed() || !one.argument().get(1).isNull(),
+        "a read has a key only in the workload lin-kv (-w)");
+    JsonNode result = one.result();
+    if (dataType == DataType.COUNTER) {
+      one.requireResult(result.isIntegralNumber(), "an integer");
+    } else {
+      one.requireResult(result.isArray() || result.isNull(), "a collection");
+    }
+    reply.set(dataType == DataType.BROADCAST ? "messages" : "value", result);
+  }
+
+  private void register(JepsenOperation one, ObjectNode request, ObjectNode reply) {
+    boolean isKeyed = dataType == DataType.KEYED_REGISTERS;
+    // A read may name its key only when it completes.
+    boolean isBareRead = one.is("read") && one.argument().isNull();
+    one.invocation.require(
+        !isKeyed || isBareRead || one.looksKeyed(),
+        ":value must be [key value], as on other lines");
+    JsonNode tuple = isBareRead ? one.result() : one.argument();
+    JsonNode argument = isKeyed ? tuple.path(1) : one.argument();
+    request.set("key", isKeyed ? tuple.get(0) : new TextNode("register"));
     if (one.function().equals("write")) {
       request.set("value", argument);
     } else if (one.function().equals("cas")) {
@@ -244,15 +230,19 @@ final class JepsenReader {
     }
   }
 
-  private void poll(Pair one, long process, ObjectNode request, ObjectNode reply) {
+  private void poll(JepsenOperation one, long process, ObjectNode request, ObjectNode reply) {
+    one.invocation.require(one.argument().size() <= 1, ":value must be [[:poll]]");
     ObjectNode next = offsets.computeIfAbsent(process, ignored -> Json.object());
     JsonNode stated = one.invocation.value().path("offsets");
     request.set("offsets", stated.isObject() ? stated : next.deepCopy());
     JsonNode logs = one.result().path(0).path(1);
-    reply.set("msgs", logs.isObject() ? logs : Json.object());
-    if (one.outcome() != Outcome.OK) {
-      // The consumer may have advanced before the operation failed.
+    if (logs.isObject()) {
+      reply.set("msgs", logs);
+    }
+    if (one.outcome() != Outcome.OK || !logs.isObject() || subscribed.contains(process)) {
+      // The consumer may have advanced by records that the history does not show.
       next.removeAll();
+      return;
     }
     for (Map.Entry<String, JsonNode> log : logs.properties()) {
       log.getValue().forEach(pair -> next.put(log.getKey(), pair.path(0).asLong() + 1));

@@ -2,13 +2,12 @@
 package dev.balsa.raft.harness.history;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import dev.balsa.raft.checker.Outcome;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -41,23 +40,41 @@ final class Requests {
 
   /** The workload that the most calls fit, so that a bad line is reported as such. */
   static String workload(List<Call> calls) {
-    Function<String, Long> fitting =
-        name -> calls.stream().filter(call -> problem(name, call) == null).count();
-    String best = Collections.max(SHAPES.keySet(), Comparator.comparing(fitting));
-    calls
-        .get(0)
-        .entry()
-        .require(fitting.apply(best) > 0, "the workload is not recognized; name it with -w");
-    return best;
+    Map<String, Long> fitting = new LinkedHashMap<>();
+    for (String name : SHAPES.keySet()) {
+      fitting.put(name, calls.stream().filter(call -> problem(name, call) == null).count());
+    }
+    // The counters have the same rules, so the choice only affects the name in the report.
+    boolean subtracts = calls.stream().anyMatch(call -> call.request().path("delta").asLong() < 0);
+    fitting.remove(subtracts ? "g-counter" : "pn-counter");
+    long most = Collections.max(fitting.values());
+    calls.get(0).entry().require(most > 0, "the workload is not recognized; name it with -w");
+    fitting.values().removeIf(count -> count < most);
+    if (fitting.size() > 1) {
+      throw ambiguous("the operations fit " + String.join(" and ", fitting.keySet()) + " equally");
+    }
+    return fitting.keySet().iterator().next();
   }
 
-  static void validate(String workload, List<Call> calls) {
+  static IllegalArgumentException ambiguous(String reason) {
+    return new IllegalArgumentException(
+        "the workload is ambiguous: " + reason + "; name it with -w");
+  }
+
+  static void validate(String workload, List<Call> calls, boolean isJepsen) {
     String name =
         switch (workload) {
           case "register" -> "lin-kv";
           case "list-append" -> "txn-list-append";
           default -> workload;
         };
+    if (isJepsen && !SHAPES.containsKey(name)) {
+      throw new IllegalArgumentException(
+          "the workload "
+              + workload
+              + " is not supported in Jepsen's format; name one of these with -w: "
+              + String.join(", ", SHAPES.keySet()));
+    }
     Map<List<JsonNode>, Entry> writes = new HashMap<>();
     for (Call call : calls) {
       String problem = problem(name, call);
@@ -86,6 +103,12 @@ final class Requests {
     if (shapes == null) {
       return null;
     }
+    if (call.type().equals("read") && call.request().has("key") && !workload.equals("lin-kv")) {
+      return "a read has no key";
+    }
+    if (workload.equals("txn-list-append") && readsSingleValue(call)) {
+      return "a read must return a list";
+    }
     for (String shape : shapes) {
       List<String> words = List.of(shape.split(" ", -1));
       if (words.get(0).equals(call.type())) {
@@ -98,6 +121,18 @@ final class Requests {
       }
     }
     return "the operation is unknown";
+  }
+
+  private static boolean readsSingleValue(Call call) {
+    JsonNode reply = call.reply();
+    if (reply != null && call.outcome() == Outcome.OK) {
+      for (JsonNode step : reply.path("txn")) {
+        if (step.path(0).asText().equals("r") && step.hasNonNull(2) && !step.get(2).isArray()) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   private static boolean isValid(String workload, String field, JsonNode value) {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.NullMarked;
  * @param recording the clients' operations
  * @param lines by operation id, the line on which it begins
  * @param isJepsen whether the file has Jepsen's format
+ * @param looksInterrupted whether reads are assumed final that had no time to converge
  * @param warnings what the reader had to assume
  */
 @NullMarked
@@ -33,7 +34,9 @@ public record StoredHistory(
     Recording recording,
     List<Integer> lines,
     boolean isJepsen,
+    boolean looksInterrupted,
     List<String> warnings) {
+  private static final long CONVERGENCE_NANOS = 1_000_000_000;
   private static final Set<String> CONVERGENT =
       Set.of("g-set", "broadcast", "g-counter", "pn-counter");
 
@@ -63,18 +66,38 @@ public record StoredHistory(
       throw new IllegalArgumentException("the file has no client operations");
     }
     String name = workload.isEmpty() ? Requests.workload(calls) : workload;
-    Requests.validate(name, calls);
+    Requests.validate(name, calls, isJepsen);
     List<String> warnings = new ArrayList<>();
+    long unrecorded =
+        calls.stream().filter(one -> one.outcome() == Outcome.OK && one.reply() == null).count();
+    if (unrecorded > 0) {
+      warnings.add("polls not checked because the file lacks their results: " + unrecorded);
+    }
+    boolean looksInterrupted = false;
     if (isJepsen
         && mayAssumeFinalReads
         && CONVERGENT.contains(name)
         && calls.stream().allMatch(one -> one.process() >= 0)) {
       warnings.add("no read has :final? true; each process's last read after all writes is final");
       assumeFinalReads(calls);
+      // Maelstrom marks the final reads of broadcast and the counters if the run gets that far.
+      looksInterrupted = !name.equals("g-set") && hasEarlyFinalRead(calls);
     }
     calls.sort(Comparator.comparingLong(one -> one.start().event()));
     List<Integer> lines = calls.stream().map(one -> one.entry().line()).toList();
-    return new StoredHistory(name, record(calls), lines, isJepsen, warnings);
+    return new StoredHistory(name, record(calls), lines, isJepsen, looksInterrupted, warnings);
+  }
+
+  private static boolean hasEarlyFinalRead(List<Call> calls) {
+    long lastWrite =
+        calls.stream()
+            .filter(one -> !one.type().equals("read"))
+            .mapToLong(one -> one.start().nanos())
+            .max()
+            .orElse(0);
+    return calls.stream()
+        .filter(one -> one.process() < 0 && one.entry().value().has("time"))
+        .anyMatch(one -> one.start().nanos() - lastWrite < CONVERGENCE_NANOS);
   }
 
   private static void assumeFinalReads(List<Call> calls) {

@@ -56,6 +56,12 @@ public final class StoredResults {
         String.join(" ", first.asText().lines().limit(2).map(String::strip).toList()));
     if (details.has("anomaly-types")) {
       locate(first.asText(), stored.lines());
+      if (findings.verdict() == Verdict.INVALID) {
+        reasons.add(
+            "checked as "
+                + details.path("consistency-model").asText()
+                + "; if the system promises less, name that with --consistency-models");
+      }
     }
     // Other tools' histories may well have, for example, no successful compare-and-set.
     List<String> unanswered =
@@ -83,6 +89,12 @@ public final class StoredResults {
   }
 
   private Findings withFinalReads(Findings judged, StoredHistory stored, JsonNode run) {
+    if (history.stream().filter(Recording::isFinal).anyMatch(Recording::isUnrecorded)) {
+      reasons.add(
+          (judged.verdict() == Verdict.VALID ? "the recorded results are consistent, but " : "")
+              + "the file lacks results of the final polls, so lost records cannot be ruled out");
+      return judged.incomplete();
+    }
     Map<Long, Outcome> last = new HashMap<>();
     history.stream()
         .filter(Recording::isFinal)
@@ -92,7 +104,9 @@ public final class StoredResults {
             Collections.frequency(last.values(), Outcome.OK),
             run.at("/workload/final-reads").asInt(last.size()));
     int readers = run.at("/test/node-count").asInt(Math.max(1, last.size()));
-    if (answered < readers) {
+    if (last.isEmpty() && stored.isJepsen() && run.isEmpty()) {
+      reasons.add("the history has no final reads; if the run finished, mark them :final? true");
+    } else if (answered < readers) {
       reasons.add(answered + " of " + readers + " nodes answered the final reads");
     }
     Findings counted = judged.withFinalReads(answered, readers);

@@ -51,9 +51,7 @@ final class KafkaConsumers {
 
   private static List<Operation<ObjectNode, ObjectNode>> ofType(
       String type, History<ObjectNode, ObjectNode> history) {
-    return history.stream()
-        .filter(one -> one.outcome() == Outcome.OK && isType(type, one))
-        .toList();
+    return history.stream().filter(one -> one.output() != null && isType(type, one)).toList();
   }
 
   private static NavigableSet<Long> log(Map<String, NavigableSet<Long>> logs, String key) {
@@ -99,10 +97,13 @@ final class KafkaConsumers {
     }
   }
 
-  /** The final polls of one node. If it stopped answering, the rest of its logs is unknown. */
+  /**
+   * The final polls of one node. If it stopped answering or a result is missing, the rest of its
+   * logs is unknown.
+   */
   private void inspectFinalPolls(List<Operation<ObjectNode, ObjectNode>> polls) {
     Operation<ObjectNode, ObjectNode> last = polls.get(polls.size() - 1);
-    if (last.outcome() != Outcome.OK) {
+    if (last.outcome() != Outcome.OK || polls.stream().anyMatch(Recording::isUnrecorded)) {
       return;
     }
     Map<String, NavigableSet<Long>> seen = new HashMap<>();

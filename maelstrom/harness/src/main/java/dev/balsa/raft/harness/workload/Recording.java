@@ -48,6 +48,11 @@ public record Recording(History<ObjectNode, ObjectNode> history, Map<Integer, Ob
     return operation.process() < 0;
   }
 
+  /** Whether an operation succeeded, but the stored history lacks its result. */
+  public static boolean isUnrecorded(Operation<?, ?> operation) {
+    return operation.outcome() == Outcome.OK && operation.output() == null;
+  }
+
   /** Whether an operation returned information: a result, or an error that the workload checks. */
   public boolean isAnswered(Operation<ObjectNode, ObjectNode> one, Workload workload) {
     ObjectNode error = errors.get(one.id());
