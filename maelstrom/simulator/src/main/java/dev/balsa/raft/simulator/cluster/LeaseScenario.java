@@ -2,11 +2,15 @@
 package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -31,6 +35,10 @@ final class LeaseScenario {
   static LeaseReads drawSettings(SeededRandom chance, Focus focus) {
     long millis =
         chance.oneIn(6) ? 0 : chance.oneIn(4) ? chance.between(1, 100) : chance.between(400, 700);
+    return settings(millis, focus);
+  }
+
+  private static LeaseReads settings(long millis, Focus focus) {
     return new LeaseReads(millis * MILLI, focus == Focus.LEASES ? DRIFT_PER_MILLE / 1000.0 : 0.01);
   }
 
@@ -51,14 +59,13 @@ final class LeaseScenario {
             });
   }
 
-  private void changeSettings(List<? extends SimulatedMember<?>> members) {
-    LeaseReads settings = drawSettings(chance, world.focus());
+  private void set(LeaseReads settings) {
     world.trace().note("leases", 0, settings.lengthNanos() / MILLI + " ms");
-    members.forEach(member -> member.run(() -> member.node().setLeaseReads(settings)));
+    world.members().forEach(member -> member.run(() -> member.node().setLeaseReads(settings)));
   }
 
   private void prepare() {
-    changeSettings(world.members());
+    set(drawSettings(chance, world.focus()));
     for (SimulatedMember<?> member : world.members()) {
       boolean isSlow = member.isLeader() != chance.oneIn(5);
       member.clock().drift(isSlow ? -DRIFT_PER_MILLE : DRIFT_PER_MILLE);
@@ -77,46 +84,90 @@ final class LeaseScenario {
     List<SimulatedMember<?>> others = new ArrayList<>(world.members());
     others.removeAll(minority);
     long length = chance.between(1_000, 1_800) * MILLI;
-    long delay = 0;
-    switch (chance.below(7)) {
-      case 0, 1 -> {
-        // The entry may or may not get out.
-        changeSettings(world.members());
-        delay = chance.oneIn(2) ? 0 : chance.between(0, MILLI);
-      }
-      case 2 -> {
-        pauseAfterHeartbeats(leader, length, () -> partition(minority, others, length));
-        return;
-      }
-      case 3 ->
-          others.forEach(
-              member -> {
-                member.crash(CrashMode.KEEP_ALL);
-                member.start();
-              });
-      case 4 -> after(chance.between(200, 500) * MILLI, this::transfer);
-      case 5 -> {
-        transfer();
-        delay = chance.logUniform(100_000, 20 * MILLI);
-      }
-      default -> {}
-    }
-    after(delay, () -> partition(minority, others, length));
-  }
-
-  /** The answers to its last heartbeats reach the leader only when the pause ends. */
-  private void pauseAfterHeartbeats(SimulatedMember<?> leader, long nanos, Runnable partition) {
-    leader.onNextHeartbeat(
+    Runnable partition =
         () -> {
-          after(0, leader::pause);
-          after(2 * MILLI, partition);
-          after(chance.between(nanos / 2, nanos), leader::resume);
-        });
+          cut(minority, others, length);
+          cut(others, minority, length);
+        };
+    switch (chance.below(9)) {
+      case 0 -> {
+        // A longer lease, of which the others never learn.
+        set(settings(50, world.focus()));
+        after(
+            200 * MILLI,
+            () -> {
+              partition.run();
+              set(settings(700, world.focus()));
+            });
+      }
+      case 1 -> {
+        // A shorter lease, of whose commit the leader never learns.
+        cut(others, minority, length);
+        set(settings(1, world.focus()));
+        after(10 * MILLI, partition);
+      }
+      case 2 ->
+          onHeartbeat(
+              leader,
+              () -> {
+                after(0, leader::pause);
+                after(2 * MILLI, partition);
+                after(length, leader::resume);
+              });
+      case 3 ->
+          onHeartbeat(
+              leader,
+              () -> {
+                // The answers arrive late.
+                leader.delayReceiving(length / 2);
+                world.scheduler().after(2 * MILLI, () -> leader.delayReceiving(0));
+                after(2 * MILLI, partition);
+              });
+      case 4 -> {
+        partition.run();
+        others.forEach(member -> member.crash(CrashMode.KEEP_ALL));
+        others.forEach(SimulatedMember::start);
+      }
+      case 5 -> {
+        partition.run();
+        after(chance.between(200, 500) * MILLI, this::transfer);
+      }
+      case 6 -> {
+        transfer();
+        after(chance.logUniform(100_000, 20 * MILLI), partition);
+      }
+      case 7 -> {
+        // Only the leader's answer to a pre-vote gets through.
+        Runnable unmute = cut(minority, others, length);
+        onSend(
+            leader,
+            RequestVoteResponse.class::isInstance,
+            () -> {
+              unmute.run();
+              cut(others, minority, length);
+              after(MILLI, partition);
+            });
+      }
+      default -> partition.run();
+    }
   }
 
-  private void partition(
-      List<SimulatedMember<?>> side, List<SimulatedMember<?>> others, long nanos) {
-    side.forEach(one -> others.forEach(other -> cut(one.id(), other.id(), nanos)));
+  private void onHeartbeat(SimulatedMember<?> leader, Runnable action) {
+    onSend(leader, message -> message instanceof Heartbeat beat && beat.needsAck(), action);
+  }
+
+  /** Runs the action if the member sends such a message within half a second. */
+  private void onSend(SimulatedMember<?> member, Predicate<Message> matches, Runnable action) {
+    long deadline = world.scheduler().now() + 500 * MILLI;
+    member.onSendUntil(
+        message -> {
+          boolean isDue =
+              world.isOpen() && world.scheduler().now() < deadline && matches.test(message);
+          if (isDue) {
+            action.run();
+          }
+          return isDue;
+        });
   }
 
   private void transfer() {
@@ -129,21 +180,23 @@ final class LeaseScenario {
     }
   }
 
-  private void cut(long one, long other, long nanos) {
-    world.network().cut(one, other);
-    world.network().cut(other, one);
+  /** Cuts the links in one direction; returns what mends them early. */
+  private Runnable cut(
+      List<SimulatedMember<?>> senders, List<SimulatedMember<?>> receivers, long nanos) {
+    senders.forEach(from -> receivers.forEach(to -> world.network().cut(from.id(), to.id())));
     Runnable mend =
-        () -> {
-          world.network().mend(one, other);
-          world.network().mend(other, one);
-        };
+        () ->
+            senders.forEach(
+                from -> receivers.forEach(to -> world.network().mend(from.id(), to.id())));
     mends.add(mend);
-    after(
-        nanos,
+    Runnable once =
         () -> {
-          mends.remove(mend);
-          mend.run();
-        });
+          if (mends.remove(mend)) {
+            mend.run();
+          }
+        };
+    after(nanos, once);
+    return once;
   }
 
   /** The faults end. Lease reads stay as they are. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
@@ -35,6 +34,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * One member: the real host over the real log on a simulated disk, with a clock of its own. It can
@@ -67,7 +67,8 @@ public final class SimulatedMember<R>
   private boolean stopped;
   private boolean isOfNextVersion;
   private Runnable onNextCrash;
-  private Runnable onNextHeartbeat;
+  private Predicate<Message> sendTrigger = message -> false;
+  private long receiveDelayNanos;
 
   /**
    * A member that has not been started.
@@ -403,9 +404,14 @@ public final class SimulatedMember<R>
     start();
   }
 
-  /** Runs the action once, when the member next sends a heartbeat of the main group. */
-  void onNextHeartbeat(Runnable action) {
-    onNextHeartbeat = action;
+  /** Shows the trigger each message of the main group before it is sent, until it returns true. */
+  void onSendUntil(Predicate<Message> trigger) {
+    sendTrigger = trigger;
+  }
+
+  /** Frames that arrive from now on wait this long in the member's receive buffer. */
+  void delayReceiving(long nanos) {
+    receiveDelayNanos = nanos;
   }
 
   /** Lets this happen with the next crash. */
@@ -542,6 +548,10 @@ public final class SimulatedMember<R>
 
   @Override
   public void deliver(Frame frame) {
+    if (receiveDelayNanos > 0) {
+      later(receiveDelayNanos, () -> current.transport().receive(frame));
+      return;
+    }
     ifRunning(runs, () -> current.transport().receive(frame));
   }
 
@@ -562,9 +572,8 @@ public final class SimulatedMember<R>
     }
     world.checkers().onSend(observed, message);
     world.maybeInspect(this, message);
-    if (onNextHeartbeat != null && message instanceof Heartbeat beat && beat.needsAck()) {
-      onNextHeartbeat.run();
-      onNextHeartbeat = null;
+    if (sendTrigger.test(message)) {
+      sendTrigger = next -> false;
     }
   }
 }
