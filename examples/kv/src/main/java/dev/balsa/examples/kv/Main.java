@@ -60,6 +60,7 @@ public final class Main {
       setUpLogging(command.logLevel());
       sendLogTo(command.logOutputs(), parser);
       config = command.call();
+      command.prepareDataDirectory();
       command.warnings(environment).forEach(LoggerFactory.getLogger(Main.class)::warn);
     } catch (ParameterException e) {
       System.err.println("balsa-kv: " + e.getMessage());

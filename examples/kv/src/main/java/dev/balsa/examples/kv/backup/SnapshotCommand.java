@@ -7,6 +7,7 @@ import dev.balsa.examples.kv.server.InitialCluster;
 import dev.balsa.examples.kv.server.LiteralParser;
 import dev.balsa.examples.kv.server.MemberFlags;
 import dev.balsa.examples.kv.server.ServerCommand;
+import dev.balsa.examples.kv.settings.WalDirectory;
 import dev.balsa.raft.wal.LogBackup;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -117,7 +118,7 @@ public final class SnapshotCommand implements Runnable {
     @Option(
         names = "--wal-dir",
         paramLabel = "DIR",
-        description = "must be empty: the log is kept in --data-dir")
+        description = "must be empty or inside --data-dir, where the log is kept")
     private String walDirectory = "";
 
     @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
@@ -132,7 +133,9 @@ public final class SnapshotCommand implements Runnable {
     public Integer call() throws IOException {
       InitialCluster cluster = member.cluster(List.of(ServerCommand.DEFAULT_PEER_URL));
       bump.check();
-      if (!walDirectory.isBlank()) {
+      if (!walDirectory.isBlank()
+          && !new WalDirectory(Path.of(walDirectory.strip()), member.dataDirectory())
+              .isInDataDirectory()) {
         throw new ParameterException(
             spec.commandLine(),
             "--wal-dir is not supported: the log is kept in --data-dir; put that on the log's disk");

@@ -6,6 +6,7 @@ import dev.balsa.examples.kv.server.membership.Url;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -65,6 +66,28 @@ public final class MemberFlags {
     Path trimmed = Path.of(given.isEmpty() ? name.strip() + ".balsa" : given);
     // Earlier releases did not trim these flags, and a member must not abandon its data.
     return !literal.equals(trimmed) && hasLog(literal) ? literal : trimmed;
+  }
+
+  /** A member that replaces an etcd without --data-dir must not serve an empty store instead. */
+  void checkEtcdDirectory(Consumer<String> warn) {
+    if (dataDirectory != null && !dataDirectory.toString().isBlank()) {
+      return;
+    }
+    Path etcd = Path.of(name.strip() + ".etcd").toAbsolutePath();
+    // A directory that only etcd's user may read counts as data.
+    if (!Files.isDirectory(etcd) || Files.notExists(etcd.resolve("member"))) {
+      return;
+    }
+    if (isNew()) {
+      throw wrong(
+          etcd
+              + " holds etcd's data, and this member would start empty beside it."
+              + " To import the data, run 'etcdctl snapshot save FILE' against etcd, and then"
+              + " 'balsa-kv snapshot restore FILE' here, with this member's name and cluster flags."
+              + " To start without it, give --data-dir "
+              + dataDirectory());
+    }
+    warn.accept("using " + dataDirectory() + ", not etcd's data in " + etcd);
   }
 
   static boolean hasLog(Path directory) {

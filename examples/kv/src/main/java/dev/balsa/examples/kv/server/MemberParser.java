@@ -3,8 +3,10 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.settings.GoNumber;
 import dev.balsa.examples.kv.settings.Settings;
+import dev.balsa.examples.kv.settings.WalDirectory;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,10 @@ final class MemberParser extends LiteralParser {
         ? error
         : new ParameterException(
             this, settings.withOrigins(String.valueOf(error.getMessage())), error);
+  }
+
+  Optional<WalDirectory> walDirectory() {
+    return settings == null ? Optional.empty() : settings.walDirectory();
   }
 
   List<String> warnings(Map<String, String> environment) {

@@ -5,6 +5,7 @@ import dev.balsa.examples.kv.server.grpc.MaintenanceService;
 import dev.balsa.examples.kv.settings.GoDuration;
 import dev.balsa.examples.kv.settings.OptionFlags;
 import dev.balsa.examples.kv.settings.ServerOptions;
+import dev.balsa.examples.kv.settings.WalDirectory;
 import dev.balsa.examples.kv.tls.TlsConfig;
 import dev.balsa.examples.kv.tls.TlsFlags;
 import dev.balsa.raft.node.NodeOptions;
@@ -12,6 +13,7 @@ import dev.balsa.raft.wal.WalConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -236,7 +238,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
 
   /** How much to log. */
   public String logLevel() {
-    return logLevel;
+    return logLevel.toLowerCase(Locale.ROOT);
   }
 
   /** Checks the flags against each other and makes a configuration of them. */
@@ -250,6 +252,16 @@ public final class ServerCommand implements Callable<MemberConfig> {
       throw spec.commandLine() instanceof LiteralParser parser
           ? parser.namingVariables(error)
           : error;
+    }
+  }
+
+  /** Before a member's first start, removes an empty {@code --wal-dir} from its data directory. */
+  public void prepareDataDirectory() {
+    if (spec.commandLine() instanceof MemberParser parser) {
+      parser
+          .walDirectory()
+          .filter(wal -> !MemberFlags.hasLog(member.dataDirectory()))
+          .ifPresent(WalDirectory::removeIfEmpty);
     }
   }
 
@@ -270,7 +282,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
   private MemberConfig configuration() {
     checkNumbers();
     checkOneOf(
-        "--log-level", logLevel, List.of("debug", "info", "warn", "error", "panic", "fatal"));
+        "--log-level", logLevel(), List.of("debug", "info", "warn", "error", "panic", "fatal"));
     checkOneOf("--initial-cluster-state", initialClusterState, List.of("new", "existing"));
     urls.check();
     TlsConfig certificates = urls.checkTls(tls, warnings::add);
@@ -282,6 +294,7 @@ public final class ServerCommand implements Callable<MemberConfig> {
     Duration progress = GoDuration.interval("--watch-progress-notify-interval", watchProgress);
     InitialCluster cluster = member.clusterToStart(List.of(urls.ownPeerUrl()), warnings::add);
     urls.checkCluster(cluster, warnings::add);
+    member.checkEtcdDirectory(warnings::add);
     return new MemberConfig(
         cluster,
         member.dataDirectory(),

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.settings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.StringWriter;
 import java.math.BigDecimal;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -14,8 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -43,6 +47,9 @@ import picocli.CommandLine.Model.OptionSpec;
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
+  /** Each run of tabs costs another pass over the file. */
+  private static final int MAX_TAB_RUNS = 500;
+
   /** The nested mappings, and the prefix that makes their keys the names of flags. */
   private static final Map<String, String> SECTIONS =
       Map.of(
@@ -55,14 +62,41 @@ final class ConfigFile {
   private static final Map<String, String> RENAMED =
       Map.of(
           "crl-file", "client-crl-file",
+          "allowed-cn", "client-cert-allowed-cn",
           "allowed-hostname", "client-cert-allowed-hostname",
           "peer-allowed-cn", "peer-cert-allowed-cn",
           "peer-allowed-hostname", "peer-cert-allowed-hostname");
 
+  /** The keys that etcd 3.6 reads in a transport security section. */
+  private static final Set<String> TLS_KEYS =
+      Set.of(
+          "cert-file",
+          "key-file",
+          "client-cert-file",
+          "client-key-file",
+          "client-cert-auth",
+          "trusted-ca-file",
+          "auto-tls",
+          "allowed-cn",
+          "allowed-hostname",
+          "skip-client-san-verification");
+
+  /** Top-level keys that mean the same in either transport security section. */
+  private static final Set<String> SHARED_TLS_KEYS =
+      Set.of("cipher-suites", "tls-min-version", "tls-max-version", "self-signed-cert-validity");
+
+  /** Found in a key that may restrict access. */
+  private static final Pattern SECURITY =
+      Pattern.compile("allow|auth|ca-file|cert|cipher|cors|crl|secur|ssl|tls|transport|whitelist");
+
   private final String file;
   private final Map<String, Flag> flags;
   private final Consumer<String> warn;
-  private final List<Setting> settings = new ArrayList<>();
+
+  // By rising precedence. A line that etcd does not read must never override one that it obeys.
+  private final List<Setting> misplaced = new ArrayList<>();
+  private final List<Setting> topLevel = new ArrayList<>();
+  private final List<Setting> inTlsSection = new ArrayList<>();
 
   ConfigFile(String file, Map<String, Flag> flags, Consumer<String> warn) {
     this.file = file;
@@ -70,14 +104,20 @@ final class ConfigFile {
     this.warn = warn;
   }
 
-  /** The keys that have a value, in order; throws IllegalArgumentException if it is unusable. */
+  /**
+   * The keys that have a value, by rising precedence; throws IllegalArgumentException if it is
+   * unusable.
+   */
   List<Setting> read() {
     List<Node> documents = documents();
     if (documents.size() > 1) {
       throw wrong(documents.get(1), "a second YAML document begins; remove the --- before it");
     }
-    documents.forEach(document -> readMapping(document, null));
-    return settings;
+    if (documents.isEmpty()) {
+      warn.accept("--config-file " + file + " is empty; all settings have their defaults");
+    }
+    documents.forEach(document -> entries(document).forEach(this::readTopLevel));
+    return Stream.of(misplaced, topLevel, inTlsSection).flatMap(List::stream).toList();
   }
 
   private List<Node> documents() {
@@ -86,16 +126,11 @@ final class ConfigFile {
       if (bytes.length > MAX_BYTES) {
         throw unreadable("it is larger than 1 MiB");
       }
-      LoaderOptions options = new LoaderOptions();
-      options.setMergeOnCompose(true);
-      List<Node> documents = new ArrayList<>();
-      StreamReader reader = new StreamReader(new UnicodeReader(new ByteArrayInputStream(bytes)));
-      Composer composer = new Composer(new ParserImpl(reader, options), new Resolver(), options);
-      while (composer.checkNode()) {
-        documents.add(composer.getNode());
-      }
-      documents.removeIf(ConfigFile::isEmpty);
-      return documents;
+      StringWriter text = new StringWriter();
+      new UnicodeReader(new ByteArrayInputStream(bytes)).transferTo(text);
+      return composeWithTabs(text.toString());
+    } catch (CharacterCodingException e) {
+      throw unreadable("it is not UTF-8");
     } catch (NoSuchFileException e) {
       throw unreadable("there is no such file");
     } catch (IOException | InvalidPathException e) {
@@ -104,37 +139,131 @@ final class ConfigFile {
       int line = e.getProblemMark().getLine() + 1;
       throw unreadable("line " + line + " is not valid YAML: " + e.getProblem());
     } catch (YAMLException e) {
-      boolean isEncoding = e.getCause() instanceof CharacterCodingException;
-      throw unreadable(isEncoding ? "it is not UTF-8" : "it is not YAML: " + e.getMessage());
+      throw unreadable("it is not YAML: " + e.getMessage());
     }
   }
 
-  private void readMapping(Node node, @Nullable String prefix) {
+  /**
+   * YAML allows tabs between tokens, but SnakeYAML does not. Replaces only the tabs at which it
+   * stops, so those inside values stay.
+   */
+  private static List<Node> composeWithTabs(String text) {
+    for (int run = 0; ; run++) {
+      try {
+        return compose(text);
+      } catch (MarkedYAMLException e) {
+        int at = text.offsetByCodePoints(0, e.getProblemMark().getIndex());
+        String before = text.substring(0, at);
+        String rest = text.substring(at);
+        boolean startsLine = before.substring(before.lastIndexOf('\n') + 1).isBlank();
+        boolean isInBrackets =
+            before.strip().matches("(?s).*[\\[{,]") || rest.matches("(?s)\\s*[]}].*");
+        // The depth of a line that is indented with tabs is ambiguous.
+        if (run == MAX_TAB_RUNS || !rest.startsWith("\t") || (startsLine && !isInBrackets)) {
+          throw e;
+        }
+        text = before + rest.replaceFirst("[\t ]+", " ");
+      }
+    }
+  }
+
+  private static List<Node> compose(String text) {
+    LoaderOptions options = new LoaderOptions();
+    options.setMergeOnCompose(true);
+    List<Node> documents = new ArrayList<>();
+    Composer composer =
+        new Composer(new ParserImpl(new StreamReader(text), options), new Resolver(), options);
+    while (composer.checkNode()) {
+      documents.add(composer.getNode());
+    }
+    documents.removeIf(ConfigFile::isEmpty);
+    return documents;
+  }
+
+  private List<NodeTuple> entries(Node node) {
     if (!(node instanceof MappingNode mapping)) {
       throw wrong(node, "expected lines of the form 'key: value', with a space after the colon");
     }
-    for (NodeTuple entry : mapping.getValue()) {
-      Node value = entry.getValueNode();
-      String key = scalar(entry.getKeyNode()).strip().toLowerCase(Locale.ROOT).replace('_', '-');
-      if (isEmpty(value)) {
-        continue;
-      }
-      if (prefix == null && SECTIONS.containsKey(key)) {
-        readMapping(value, SECTIONS.get(key));
-        continue;
-      }
-      String name = prefix == null ? key : RENAMED.getOrDefault(prefix + key, prefix + key);
-      Flag flag = flags.get(Flag.bare(name));
-      String origin = key + " in " + place(entry.getKeyNode());
-      if (flag != null && !flag.isHelp() && !flag.name().equals("config-file")) {
-        settings.add(new Setting(flag, text(flag, value), origin));
-      } else if (prefix == null && !(value instanceof MappingNode)) {
-        warn.accept("ignoring the unknown key " + origin);
-      } else {
-        // It is probably a misspelled security setting, or hides some.
-        throw wrong(entry.getKeyNode(), "unknown key '" + key + "'; correct or remove it");
-      }
+    return mapping.getValue().stream().filter(entry -> !isEmpty(entry.getValueNode())).toList();
+  }
+
+  private void readTopLevel(NodeTuple entry) {
+    String key = key(entry);
+    String prefix = SECTIONS.get(key);
+    Flag flag = flag(key);
+    if (prefix != null) {
+      entries(entry.getValueNode()).forEach(nested -> readNested(key, prefix, nested));
+    } else if (flag != null) {
+      topLevel.add(setting(flag, entry));
+    } else if (mayHideSettings(entry)) {
+      throw wrong(
+          entry.getKeyNode(),
+          "unknown key '"
+              + key
+              + "' has settings below it; put them at the top level,"
+              + " or in client-transport-security or peer-transport-security");
+    } else {
+      warn.accept("ignoring the unknown key " + origin(entry));
     }
+  }
+
+  /** Ignoring a misspelled section could switch TLS off. A template is read where it is used. */
+  private boolean mayHideSettings(NodeTuple entry) {
+    if (!(entry.getValueNode() instanceof MappingNode mapping)) {
+      return false;
+    }
+    if (mapping.getAnchor() != null) {
+      return key(entry).contains("transport") || key(entry).contains("-secur");
+    }
+    return SECURITY.matcher(key(entry)).find()
+        || entries(mapping).stream()
+            .anyMatch(
+                nested ->
+                    nested.getValueNode() instanceof MappingNode
+                        || flag(key(nested)) != null
+                        || SECURITY.matcher(key(nested)).find());
+  }
+
+  private void readNested(String section, String prefix, NodeTuple entry) {
+    String key = Flag.bare(key(entry));
+    // Many guides repeat the prefix, as in peer-client-cert-auth.
+    String name = key.startsWith(prefix) || SHARED_TLS_KEYS.contains(key) ? key : prefix + key;
+    Flag flag = flag(RENAMED.getOrDefault(name, name));
+    if (flag != null) {
+      (TLS_KEYS.contains(key) ? inTlsSection : misplaced).add(setting(flag, entry));
+    } else if (name.equals("skip-client-san-verification")) {
+      warn.accept("ignoring " + origin(entry) + ": only the hosts of peers are verified");
+    } else if (!SECURITY.matcher(key).find()
+        && (flag(key) != null || section.equals("socket-options"))) {
+      warn.accept("ignoring " + origin(entry) + ": it does not belong in " + section);
+    } else {
+      // It is probably a misspelled or misplaced security setting, so never advise removing it.
+      String known =
+          section.endsWith("-security")
+              ? ". The keys are " + TLS_KEYS.stream().sorted().collect(Collectors.joining(", "))
+              : "";
+      throw wrong(
+          entry.getKeyNode(),
+          "unknown key '%s' in %s; correct its spelling or indentation%s"
+              .formatted(key, section, known));
+    }
+  }
+
+  private @Nullable Flag flag(String name) {
+    Flag flag = flags.get(Flag.bare(name));
+    return flag == null || flag.isHelp() || flag.name().equals("config-file") ? null : flag;
+  }
+
+  private String key(NodeTuple entry) {
+    return scalar(entry.getKeyNode()).strip().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+
+  private String origin(NodeTuple entry) {
+    return key(entry) + " in " + place(entry.getKeyNode());
+  }
+
+  private Setting setting(Flag flag, NodeTuple entry) {
+    return new Setting(flag, text(flag, entry.getValueNode()), origin(entry));
   }
 
   /** The value as the command line would have it. */
@@ -143,9 +272,27 @@ final class ConfigFile {
       if (flag.option() != null && !flag.isList() && !flag.name().equals("initial-cluster")) {
         throw wrong(node, flag.name() + " takes one value, not a list");
       }
-      return list.getValue().stream().map(this::scalar).collect(Collectors.joining(","));
+      List<String> items = list.getValue().stream().map(this::scalar).toList();
+      // Dropping or splitting such a name would admit certificates that etcd refuses.
+      if (flag.name().contains("-allowed-") && items.stream().allMatch(String::isBlank)) {
+        throw wrong(node, "the allowed name is empty; fill it in");
+      }
+      if (flag.name().endsWith("-allowed-cn")
+          && items.stream().anyMatch(item -> item.contains(","))) {
+        throw wrong(
+            node,
+            "an allowed name cannot contain a comma; give one name per item, or use allowed-hostname");
+      }
+      return String.join(",", items);
     }
     String text = scalar(node);
+    if (text.equals("0") && flag.name().matches("self-signed-cert-validity|bcrypt-cost")) {
+      // In a file, etcd takes this for the default.
+      return "";
+    }
+    if (flag.name().matches("grpc-keepalive-(interval|timeout)") && text.matches("-[0-9]+")) {
+      return "0";
+    }
     if (flag.isBoolean() && text.matches("(?i)y|yes|on|n|no|off")) {
       return Boolean.toString(text.matches("(?i)y|yes|on"));
     }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.settings;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -150,7 +152,7 @@ public final class Settings {
     given.clear();
     for (Setting setting : new ConfigFile(file, flags, warnings::add).read()) {
       Setting earlier = given.put(setting.flag().name(), setting);
-      if (earlier != null) {
+      if (earlier != null && !earlier.value().equals(setting.value())) {
         warnings.add(earlier.origin() + " is overridden by " + setting.origin());
       }
     }
@@ -163,15 +165,47 @@ public final class Settings {
       if (row == null || setting.value().isBlank()) {
         continue;
       }
-      if (row.harmless() == null) {
+      String redundancy = redundancy(row.name());
+      if (redundancy != null) {
+        warnings.add("ignoring " + setting.origin() + ": " + redundancy);
+      } else if (row.harmless() == null) {
         warnings.add("ignoring " + setting.origin() + ": " + row.reason());
       } else if (!setting.value().strip().matches(row.harmless())) {
-        refusals.add(setting.origin() + " is not supported and must be unset: " + row.reason());
+        String remedy = row.name().endsWith("ca-file") ? "renamed" : "unset";
+        refusals.add(
+            setting.origin() + " is not supported and must be " + remedy + ": " + row.reason());
       }
     }
     if (!refusals.isEmpty()) {
       throw new IllegalArgumentException(String.join("\n", refusals));
     }
+  }
+
+  /** Why another setting makes a refused flag harmless; null if none does. */
+  private @Nullable String redundancy(String name) {
+    return switch (name) {
+      case "ca-file", "peer-ca-file" -> {
+        String successor = name.replace("ca-file", "trusted-ca-file");
+        yield value(successor).isEmpty() ? null : "--" + successor + " replaces it";
+      }
+      case "wal-dir" ->
+          walDirectory().filter(WalDirectory::isInDataDirectory).isPresent()
+              ? "the log is kept directly in --data-dir"
+              : null;
+      default -> null;
+    };
+  }
+
+  /** Empty unless both {@code --wal-dir} and {@code --data-dir} are set. */
+  public Optional<WalDirectory> walDirectory() {
+    return value("wal-dir").isEmpty() || value("data-dir").isEmpty()
+        ? Optional.empty()
+        : Optional.of(new WalDirectory(Path.of(value("wal-dir")), Path.of(value("data-dir"))));
+  }
+
+  private String value(String name) {
+    Setting setting = given.get(name);
+    return setting == null ? "" : setting.value().strip();
   }
 
   /** The implemented settings as picocli reads them: each once, trimmed, and none that is empty. */

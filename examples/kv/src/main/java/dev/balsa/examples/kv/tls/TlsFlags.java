@@ -93,6 +93,13 @@ public final class TlsFlags {
   private List<String> allowedHosts = new ArrayList<>();
 
   @Option(
+      names = "--client-cert-allowed-cn",
+      paramLabel = "NAME",
+      split = ",",
+      description = "a client's certificate must have one of these common names")
+  private List<String> allowedCommonNames = new ArrayList<>();
+
+  @Option(
       names = "--auto-tls",
       description =
           "without --cert-file, generate a self-signed certificate; it encrypts but does not authenticate")
@@ -217,12 +224,17 @@ public final class TlsFlags {
           " has no effect unless clients need a certificate: listen on https:// URLs and give --trusted-ca-file";
       refuse(revocations != null, "--client-crl-file", reason);
       refuse(!allowedHosts.isEmpty(), "--client-cert-allowed-hostname", reason);
+      refuse(!allowedCommonNames.isEmpty(), "--client-cert-allowed-cn", reason);
+    }
+    if (!allowedCommonNames.isEmpty() && !allowedHosts.isEmpty()) {
+      throw wrong(
+          "--client-cert-allowed-cn and --client-cert-allowed-hostname are mutually exclusive");
     }
     CertificateOptions options =
         new CertificateOptions(
             clientCertificate,
             clientKey,
-            List.of(),
+            List.copyOf(allowedCommonNames),
             List.copyOf(allowedHosts),
             false,
             isGenerated ? years() : 0);

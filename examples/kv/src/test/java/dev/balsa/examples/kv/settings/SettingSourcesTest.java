@@ -84,12 +84,113 @@ class SettingSourcesTest {
         List.of(
             FILE,
             "\uFEFF" + FILE.replace("\n", " \r\n"),
+            "# 🚀\n"
+                + FILE.replace(": ", ":\t")
+                    .replace("\n", "\t\t# note\n")
+                    .replace("[x, y]", "[\n\tx,\n\ty\n\t]"),
             "---\n" + FILE + "---\n",
             FILE.replace("name:", "\"Name\":").replace("true", "TRUE # on"))) {
       assertThat(parse(file(text))).as(text).isEqualTo(expected);
       assertThat(warnings)
           .containsExactly("clients of http://h:2 need no certificate: it has no TLS");
     }
+  }
+
+  /** Each line follows the last one of the peer section. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "  peer-client-cert-auth: true",
+        "  ca-file: pa",
+        "  peer-trusted-ca-file: other",
+        "  peer-cert-allowed-cn: other",
+        "  force-new-cluster: true",
+        "  debug: false",
+        "client-cert-auth: false",
+        "peer-cert-allowed-cn: other",
+        "client-transport-security: {peer-trusted-ca-file: other}",
+        "client-transport-security: {skip-client-san-verification: true}",
+        "socket-options: {reuse-port: true, backlog: 5}",
+        "labels: {team: storage}",
+        "x-tls: &tls {cert-file: other}",
+        "log-level: INFO",
+        "bcrypt-cost: 0",
+        "wal-dir: ./d/member/wal/",
+        "wal-dir: d"
+      })
+  void aHarmlessOrOverriddenLineChangesNothing(String line) throws IOException {
+    String text = "data-dir: d\n" + FILE;
+    assertThat(parse(file(text + line))).isEqualTo(parse(file(text)));
+  }
+
+  @Test
+  void restrictionsInTheSectionsAreObeyed() throws IOException {
+    String text =
+        FILE.replace("allowed-cn", "peer-cert-allowed-cn")
+            .replace("key-file: k", "key-file: k\n  allowed-cn: [app]");
+    MemberConfig config = parse(file(text + "  tls-min-version: TLS1.3"));
+    assertThat(config.tls().clients().options().commonNames()).containsExactly("app");
+    assertThat(config.tls().peers().options().commonNames()).containsExactly("x", "y");
+    assertThat(config.tls().protocols())
+        .isEqualTo(parse("--tls-min-version=TLS1.3").tls().protocols());
+  }
+
+  @Test
+  void jsonMayBeIndentedWithTabsAndValuesKeepTheirs() throws IOException {
+    assertThat(parse(file("{\n\t\"name\":\t\"a\tb\",\n\t\"grpc-keepalive-interval\": -1\n}")))
+        .isEqualTo(parse("--name=a\tb", "--grpc-keepalive-interval=0"));
+  }
+
+  @Test
+  void anEmptyFileIsWarnedOf() throws IOException {
+    parse(file("# nothing"));
+    assertThat(warnings).singleElement().asString().contains("is empty");
+  }
+
+  @Test
+  void aValidityOfZeroInAFileMeansOneYear() throws IOException {
+    String text = "listen-client-urls: https://h:1\nauto-tls: true\nself-signed-cert-validity: 0";
+    assertThat(parse(file(text)).tls().clients().options().selfSignedYears()).isEqualTo(1);
+  }
+
+  @Test
+  void onlyAnEmptyWalDirectoryInsideTheDataDirectoryIsRemoved() throws IOException {
+    Path data = directory.resolve("data");
+    Path wal = Files.createDirectories(data.resolve("member/wal"));
+    Path segment = Files.createFile(wal.resolve("0.wal"));
+    CommandLine parser = ServerCommand.parser(environment::get);
+    parser.parseArgs("--data-dir=" + data, "--wal-dir=" + wal);
+    ServerCommand command = parser.getCommand();
+    command.prepareDataDirectory();
+    assertThat(segment).exists();
+    Files.delete(segment);
+    command.prepareDataDirectory();
+    assertThat(data).isEmptyDirectory();
+
+    Path elsewhere = Files.createDirectories(directory.resolve("disk/wal"));
+    Files.createSymbolicLink(data.resolve("member"), elsewhere.getParent());
+    command.prepareDataDirectory();
+    assertThat(elsewhere).exists();
+    assertThatThrownBy(() -> parse("--data-dir=" + data, "--wal-dir=" + wal))
+        .hasMessageContaining("--wal-dir is not supported");
+  }
+
+  @Test
+  void aNewMemberDoesNotStartBesideEtcdsDefaultDirectory() throws IOException {
+    // The default directories follow from the name.
+    String name = "--name=" + directory.resolve("a");
+    Files.createDirectory(directory.resolve("a.etcd"));
+    Path own = parse(name).dataDirectory();
+    Files.createDirectory(directory.resolve("a.etcd/member"));
+    assertThatThrownBy(() -> parse(name))
+        .hasMessageContainingAll("a.etcd", "balsa-kv snapshot restore");
+    Files.createDirectory(own);
+    assertThatThrownBy(() -> parse(name, "--data-dir=")).hasMessageContaining("a.etcd");
+    assertThat(parse(name, "--data-dir=" + own).dataDirectory()).isEqualTo(own);
+
+    Wal.openOrFormat(WalConfig.of(own).withSegmentBytes(1 << 20), 1, 1, new SecureRandom()).close();
+    assertThat(parse(name).dataDirectory()).isEqualTo(own);
+    assertThat(warnings).singleElement().asString().contains("a.etcd");
   }
 
   @Test
@@ -118,6 +219,16 @@ class SettingSourcesTest {
         "wal-dir: /wal | line 1 is not supported",
         "peer-transport-security:;  alowed-cn: x | line 2: unknown key 'alowed-cn'",
         "peer-transport-securty:;  allowed-cn: x | unknown key 'peer-transport-securty'",
+        "data-dir: /d;wal-dir: /d/../wal | line 2 is not supported",
+        "data-dir: /d;wal-dir: /d-wal | line 2 is not supported",
+        "etcd:;  data-dir: /d | has settings below it",
+        "peer-transport-securty: &a;  allowed-cn: x | has settings below it",
+        "peer-transport-security:;  auth-token: jwt | correct its spelling or indentation",
+        "trusted-ca-file: a;peer-transport-security:;  ca-file: a | use --peer-trusted-ca-file",
+        "peer-transport-security:;  peer-client-cert-auth: true | needs an https:// URL",
+        "client-transport-security:;  allowed-cn: [a] | unless clients need a certificate",
+        "client-transport-security:;  allowed-cn: [''] | the allowed name is empty",
+        "client-transport-security:;  allowed-cn: ['Acme, Inc'] | cannot contain a comma",
         "name: !!java.io.File [a] | cannot read --config-file"
       })
   void aWrongFileIsRefusedWithItsLine(String text, String message) {

@@ -172,6 +172,17 @@ class ClientPortTlsTest {
   }
 
   @Test
+  void onlyClientsWithAnAllowedCommonNameAreServed() throws Exception {
+    start("--trusted-ca-file=" + home.resolve("ca"), "--client-cert-allowed-cn=app,user");
+    X509Bundle other =
+        new CertificateBuilder().ecp256().subject("CN=user2").buildIssuedBy(authority);
+    for (String version : List.of("TLSv1.2", "TLSv1.3")) {
+      request(client(user), version);
+      assertRefused(client(other), version);
+    }
+  }
+
+  @Test
   void aHostNameMayHaveAnUnderscore() throws Exception {
     GeneratedCertificate own = GeneratedCertificate.forHosts(List.of("kv_1.localhost"), 1);
     Path pem = Files.writeString(home.resolve("both"), own.keyPem() + own.certificatePem());
