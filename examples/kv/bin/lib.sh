@@ -7,7 +7,7 @@
 #   self=...  # the script's path with symbolic links followed; copy the loop from balsa-kv
 #   . "$(dirname -- "$self")/lib.sh"
 #   balsa_build examples/kv examples/kv-client raft-core raft-storage-wal raft-transport-netty
-#   exec "$BALSA_JAVA" -cp "$(balsa_class_path examples/kv)" ...
+#   balsa_exec -XX:+UseG1GC -- -cp "$(balsa_class_path examples/kv)" ...
 #
 # Sets:
 #   BALSA_BIN       the directory of this file, balsa-kv and balsa-cluster
@@ -26,6 +26,10 @@ BALSA_ROOT=${BALSA_ROOT:-/}
 BALSA_JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 # For a JVM that lives for seconds: most of what it would compile never runs again.
 BALSA_SHORT_LIVED=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5)
+# The options with which a user selects a collector other than G1, or takes charge of class-data sharing.
+BALSA_OTHER_COLLECTOR='-XX:[+](Use(Serial|Parallel|Z|Shenandoah|Epsilon)GC|AggressiveHeap)'
+BALSA_OWN_SHARING='-Xshare:(off|dump)|-XX:(AOT|SharedArchiveFile|SharedClassListFile|ArchiveClassesAtExit|DumpLoadedClassList)'
+BALSA_OWN_SHARING+='|-XX:[+](AutoCreateSharedArchive|RecordDynamicDumpInfo)'
 
 # balsa_die CODE MESSAGE...: says what is wrong and what helps, on stderr, and ends the script.
 balsa_die() {
@@ -84,6 +88,67 @@ balsa_require_java() {
   BALSA_START+=(-Dpicocli.disable.closures=true)
   # Older JVMs do not warn without this option, and with it they cannot use the archived module graph.
   [ "$BALSA_JAVA_MAJOR" -lt 22 ] || BALSA_START+=(--enable-native-access=ALL-UNNAMED)
+}
+
+# balsa_set_options WORDS: sets BALSA_OPTIONS to the user's options for the JVM's command line, and BALSA_CHOSEN to the text of
+# all options that the JVM gets from the user: also those in its own variables, and in files of options.
+balsa_set_options() {
+  local words word kind IFS=$' \t\r\n'
+  set -f
+  # shellcheck disable=SC2206 # a list of words
+  BALSA_OPTIONS=($1)
+  set +f
+  BALSA_CHOSEN=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1 ${_JAVA_OPTIONS:-} "
+  # In this order, because each kind of file may name one of the later kinds.
+  for kind in @ -XX:VMOptionsFile= -XX:Flags=; do
+    case $BALSA_CHOSEN in *"$kind"*) ;; *) continue ;; esac
+    # xargs splits quoted words as the JVM does.
+    words=$(printf '%s\n' "${BALSA_CHOSEN//$'\r'/ }" | xargs printf '%s\n' 2>/dev/null) || true
+    while read -r word; do
+      [[ $word == "$kind"* && -f ${word#"$kind"} && -r ${word#"$kind"} ]] || continue
+      word=$(LC_ALL=C sed 's/#.*//' <"${word#"$kind"}")
+      [ "$kind" != -XX:Flags= ] || word=-XX:${word//[[:space:]]/ -XX:}
+      BALSA_CHOSEN+="$word "
+    done <<<"$words"
+  done
+}
+balsa_set_options "${BALSA_JAVA_OPTS:-}"
+
+# balsa_user_chose REGEX: whether one of the user's JVM options begins with a match.
+balsa_user_chose() {
+  local regex="[[:space:]\"']($1)"
+  [[ $BALSA_CHOSEN =~ $regex ]]
+}
+
+# balsa_is_overridden OPTION: whether the user has set this option, or one that conflicts with it. Order cannot settle that:
+# the JVM reads JAVA_TOOL_OPTIONS before its command line, and does not start with two collectors.
+balsa_is_overridden() {
+  local name=${1%%=*}
+  case $1 in
+    -XX:CompileCommand=* | -XX:+Unlock*) return 1 ;;
+    -XX:+Use*GC) balsa_user_chose "-XX:[+]UseG1GC|$BALSA_OTHER_COLLECTOR|${1/+/-}" ;;
+    -XX:+UseTransparentHugePages) balsa_user_chose '-XX:[+-]Use(TransparentHuge|Large)Pages' ;;
+    -XX:TieredStopAtLevel=*) balsa_user_chose "$name=|-XX:-TieredCompilation|-XX:CompilationMode=" ;;
+    -XX:MaxTenuringThreshold=*) balsa_user_chose '-XX:(Max|Initial)TenuringThreshold=' ;;
+    -Xmx*) balsa_user_chose '-Xm[sx]|-XX:(Max|Min|Initial)(HeapSize|RAM)' ;;
+    -Xmn*) balsa_user_chose '-Xmn|-XX:(Max)?New(Size|Ratio)=' ;;
+    -Xlog:disable) balsa_user_chose '-Xlog|-verbose' ;;
+    -Xlog:*) balsa_user_chose '-Xlog:[^:[:space:]]*(cds|aot|class.path)' ;;
+    -XX:[+-]*) balsa_user_chose "-XX:[+-]${1#-XX:?}[^[:alnum:]]" ;;
+    -XX:* | -D* | --sun-*) balsa_user_chose "$name=" ;;
+    *) return 1 ;;
+  esac
+}
+
+# balsa_exec DEFAULT... -- ARGUMENT...: becomes a JVM with the user's options, and the DEFAULT options that those leave open.
+balsa_exec() {
+  local line=("$BALSA_JAVA")
+  while [ "$1" != -- ]; do
+    balsa_is_overridden "$1" || line+=("$1")
+    shift
+  done
+  shift
+  exec "${line[@]}" ${BALSA_OPTIONS[@]+"${BALSA_OPTIONS[@]}"} "$@"
 }
 
 # balsa_class_path MODULE: the class path of a built module. In the archive all modules share one.
@@ -155,12 +220,13 @@ balsa_is_in_use() {
   )
 }
 
-# balsa_package MODULE: runs Maven, with all output on stderr. The jars are then in target/main and target/lib.
+# balsa_package MODULE: runs Maven without tests and static checks, with all output on stderr. The jars are then in
+# target/main and target/lib.
 balsa_package() {
   command -v mvn >/dev/null || balsa_die 1 "$1 is not built, and there is no mvn to build it; install Maven 3.8 or newer"
   echo "${0##*/}: building $1 (the first time takes a while)" >&2
-  (cd -- "$BALSA_ROOT" && mvn -q -B -Dstyle.color=never -pl "$1" -am package -DskipTests -Dspotless.check.skip \
-    -Dmaven.javadoc.skip -Dmaven.source.skip 8<&-) >&2 || balsa_die 1 "the build failed; Maven's output above says where"
+  (cd -- "$BALSA_ROOT" && mvn -q -B -Dstyle.color=never -pl "$1" -am package -Dbalsa.fast 8<&-) >&2 ||
+    balsa_die 1 "the build failed; Maven's output above says where"
 }
 
 # balsa_maven MODULE: builds, and puts the jars where they are run from.
@@ -178,27 +244,37 @@ balsa_maven() {
 
 # balsa_archive_classes CLASS_PATH ARCHIVE [strict]: writes a class-data (CDS) archive of the classes that members and
 # balsa-cluster load. Without one they only start more slowly, so nothing here is an error. With `strict`, a rehearsal that
-# fails gives no archive instead of an incomplete one.
+# fails gives no archive instead of an incomplete one. For builds only; a server uses balsa_cache_archive.
 balsa_archive_classes() (
   rm -f -- "$2"
   data=$(mktemp -d) || exit 0
-  trap 'rm -rf -- "$data" "$2.new"' EXIT
+  trap 'rm -rf -- "$data"' EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM
   balsa_require_java
   # These may load agents, or make a JVM listen on a member's debugging port.
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-  java=("$BALSA_JAVA" "${BALSA_START[@]}" -Xmx512m -cp "$1")
-  "${java[@]}" -XX:DumpLoadedClassList="$data/classes" "${BALSA_SHORT_LIVED[@]}" -Xlog:disable \
-    dev.balsa.examples.kv.Rehearsal "$data" >"$data/log" 2>&1 8<&- || [ -z "${3:-}" ] || exit 0
-  # Only G1 archives heap objects on JDK 17.
-  if "${java[@]}" -XX:+UseG1GC -Xshare:dump -XX:SharedClassListFile="$data/classes" -XX:SharedArchiveFile="$2.new" \
-    >"$data/log" 2>&1 8<&-; then
-    # A JVM does not verify the archive, so a power cut must not leave part of one under this name.
-    sync "$2.new" || sync
-    mv -f -- "$2.new" "$2"
-  fi
+  # The rehearsal's sockets are in its working directory, which only this user can enter.
+  (cd -- "$data" && exec "$BALSA_JAVA" "${BALSA_START[@]}" -Xmx512m -cp "$1" -XX:DumpLoadedClassList=classes \
+    "${BALSA_SHORT_LIVED[@]}" -Xlog:disable dev.balsa.examples.kv.Rehearsal .) >"$data/log" 2>&1 8<&- || [ -z "${3:-}" ] || exit 0
+  balsa_dump_archive "$1" "$2" "$data/classes" || true
 )
+
+# balsa_dump_archive CLASS_PATH ARCHIVE LIST: writes an archive of the listed classes, and its checksum. Runs none of them.
+balsa_dump_archive() (
+  new=$2.new
+  trap 'rm -f -- "$new"' EXIT
+  trap 'exit 143' TERM
+  # Only G1 archives heap objects on JDK 17.
+  "$BALSA_JAVA" "${BALSA_START[@]}" -Xmx512m -cp "$1" -XX:+UseG1GC -Xshare:dump -XX:SharedClassListFile="$3" \
+    -XX:SharedArchiveFile="$new" >/dev/null 2>&1 8<&- && cksum <"$new" >"$2.sum" && mv -f -- "$new" "$2"
+)
+
+# balsa_is_intact ARCHIVE: whether it matches its checksum. One bad block can crash a JVM at every start.
+balsa_is_intact() {
+  local sum
+  { read -r sum <"$1.sum" && [ "$(cksum <"$1")" = "$sum" ]; } 2>/dev/null
+}
 
 # balsa_is_private PATH: whether only this user and root can change what the absolute PATH leads to. The part of it that
 # does not exist yet is not checked.
@@ -216,32 +292,43 @@ balsa_is_private() {
 
 # balsa_cache_name: the file name of the cached archive for this JVM and these jars.
 balsa_cache_name() {
-  local sum
-  sum=$(printf '%s\n' "$BALSA_JAVA_FILE" "$BALSA_JAVA_VERSION" "$BALSA_ROOT"/lib/*.jar | cksum)
+  local sum jars
+  jars=$(balsa_class_path examples/kv)
+  sum=$(printf '%s\n' "$BALSA_JAVA_FILE" "$BALSA_JAVA_VERSION" "${jars%/*}"/*.jar | cksum)
   printf 'classes-%s.jsa\n' "${sum%% *}"
 }
 
-# balsa_find_archive use|make: sets BALSA_ARCHIVE to the class-data archive of balsa-kv, which may not exist, or to nothing.
-# An unpacked distribution uses lib/classes.jsa if that is installed, and else one in the user's cache directory; `make`
-# creates that in the background.
+# balsa_find_archive use|make: sets BALSA_ARCHIVE to a usable class-data archive of balsa-kv, or to nothing. That is classes.jsa
+# beside the jars, or else one in the user's cache directory. If that is missing, outdated or corrupt, `make` has the member
+# list the classes that it loads, and archives them in the background.
 balsa_find_archive() {
-  local cache=${BALSA_CACHE_DIR-${XDG_CACHE_HOME:-${HOME:-}/.cache}/balsa} existing real file
-  BALSA_ARCHIVE=$BALSA_ROOT/examples/kv/target/run/classes.jsa
-  [ -n "$BALSA_PACKAGED" ] || return 0
-  BALSA_ARCHIVE=$BALSA_ROOT/lib/classes.jsa
-  [ ! -e "$BALSA_ARCHIVE" ] || return 0
+  local cache=${BALSA_CACHE_DIR-${XDG_CACHE_HOME:-${HOME:-}/.cache}/balsa} jars existing real file
   BALSA_ARCHIVE=''
+  ! balsa_user_chose "$BALSA_OWN_SHARING" || return 0
+  jars=$(balsa_class_path examples/kv)
+  file=${jars%/*}/classes.jsa
+  if [ ! -e "$file" ]; then
+    [ -n "$BALSA_PACKAGED" ] || return 0
+  elif [ ! -e "$file.sum" ] || balsa_is_intact "$file"; then
+    BALSA_ARCHIVE=$file
+    return 0
+  fi
   case $cache in /*) ;; *) return 0 ;; esac
   # Follows symbolic links once, so that the path that is checked is the one that is used.
   existing=$cache
   while [ ! -d "$existing/" ]; do existing=${existing%/*}; done
   real=$(cd -P -- "$existing/" 2>/dev/null && pwd -P) || return 0
   file=${real%/}${cache#"$existing"}/$(balsa_cache_name)
+  # The JVM runs the archive's contents as code.
+  balsa_is_private "$file" || return 0
   # The JVM compares only the jars' sizes and modification times, which two builds can share. Unpacking sets the change time.
-  if [ -f "$file" ] && [ -z "$(find "$BALSA_JAVA_FILE" "$BALSA_ROOT/lib/" -cnewer "$file" -print -quit 2>&1)" ]; then
-    # The JVM runs the archive's contents as code.
-    if [ -O "$file" ] && balsa_is_private "$file"; then BALSA_ARCHIVE=$file; fi
-  elif [ "$1" = make ] && balsa_is_private "$file"; then
+  if [ -f "$file" ] && [ -z "$(find "$BALSA_JAVA_FILE" "${jars%/*}/" -cnewer "$file" -print -quit 2>&1)" ] &&
+    balsa_is_intact "$file"; then
+    # shellcheck disable=SC2034 # for the caller
+    if [ -O "$file" ]; then BALSA_ARCHIVE=$file; fi
+  elif [ "$1" = make ] && (umask 077 && mkdir -p -- "${file%/*}" && balsa_is_private "$file.$$.list" &&
+    rm -f -- "$file.$$.list" && set -C && : >"$file.$$.list") 2>/dev/null; then
+    BALSA_START+=("-XX:DumpLoadedClassList=$file.$$.list")
     # A new shell, so that no process but the member shows the member's arguments. It holds none of the caller's pipes or locks.
     # shellcheck disable=SC2016 # expanded by that shell
     (cd / && nice -n 10 "$BASH" -c '. "$1" && balsa_cache_archive "$2" "$3"' archiver \
@@ -249,26 +336,40 @@ balsa_find_archive() {
   fi
 }
 
-# balsa_cache_archive ARCHIVE PID: makes the archive, once the member with this pid has had time to start. Gives up
-# when that member ends.
-balsa_cache_archive() {
-  local archive=$1 tick heap build
-  for ((tick = 0; tick < 50; tick++)); do
-    sleep 0.2
-    kill -0 "$2" || return 0
+# balsa_cache_archive ARCHIVE PID: makes the archive of the classes that the member with this pid has loaded 10 s after it began
+# to serve. Gives up when that member ends. It starts no server: a member must open only the ports that it was given.
+balsa_cache_archive() (
+  archive=$1 list=$1.$2.list served=0
+  trap 'rm -f -- "$list"' EXIT
+  for ((tick = 0; served < 20; tick++)); do
+    sleep 0.5
+    kill -0 "$2" && [ "$tick" -lt 1200 ] || return 0
+    if [ "$served" -gt 0 ] || grep -q ^dev/balsa/examples/kv/server/ClientPort "$list"; then served=$((served + 1)); fi
   done
   umask 077
-  mkdir -p -- "${archive%/*}" && [ -w "${archive%/*}" ] && balsa_is_private "$archive" || return 0
+  balsa_require_java
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
   # With under 3 GiB in the machine or container, a second JVM could get the member killed. The default heap is a quarter.
   heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
   [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
-  # Removes the archives of former versions, and the lock of an attempt that failed.
-  find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa' -mtime +90 -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
+  # Removes the archives of former versions, and what failed attempts have left.
+  find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa*' -mtime +90 -o -name 'classes-*.jsa.*.list' -mtime +0 \
+    -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
   mkdir -- "$archive.lock" || return 0
+  jars=$(balsa_class_path examples/kv)
+  # The last line may be incomplete, and a line with a source is an agent's class. The member may have had no client yet, so
+  # the classes for requests are added. The names of a jar's entries are not compressed.
+  classes=$(
+    sed -e '$d' -e '/ source: /d' "$list"
+    LC_ALL=C grep -ahoE '(dev|io)/[A-Za-z0-9_/$]+\.class' "${jars%/*}"/{kv,grpc-netty,netty-codec-http2}-*.jar |
+      sed 's/\.class$//' | sort -u
+  )
+  # A new file, because the member still writes to the old one.
+  rm -f -- "$list" "$archive" "$archive.sum"
+  (set -C && printf '%s\n' "$classes" >"$list") || return 0
   # In a process group of its own, so that one signal also reaches its JVM.
   set -m
-  balsa_archive_classes "$(balsa_class_path examples/kv)" "$archive" strict &
+  balsa_dump_archive "$jars" "$archive" "$list" &
   build=$!
   set +m
   # Ctrl-C and a closed terminal end the member. This shell stays to end the build.
@@ -279,19 +380,21 @@ balsa_cache_archive() {
     wait "$build"
     rmdir -- "$archive.lock"
   fi
-}
+)
 
-# balsa_exec_with_archive ARCHIVE ARGUMENT...: becomes a JVM that takes its classes from the archive, if there is one. A JVM
+# balsa_exec_with_archive ARCHIVE DEFAULT... -- ARGUMENT...: as balsa_exec, with classes from the archive if there is one. A JVM
 # that it does not fit goes without, and has nothing to say of that.
 balsa_exec_with_archive() {
   [ -n "${BALSA_JAVA_MAJOR:-}" ] || balsa_require_java
-  local sharing=(-Xshare:auto)
-  if [ -e "$1" ]; then
+  local sharing=()
+  if [ -e "$1" ] && ! balsa_user_chose "$BALSA_OWN_SHARING"; then
     sharing+=("-XX:SharedArchiveFile=$1" '-Xlog:cds*=off' '-Xlog:class+path*=off')
     [ "$BALSA_JAVA_MAJOR" -lt 25 ] || sharing+=('-Xlog:aot*=off')
+    # Without a checksum for balsa_is_intact, the JVM must detect corruption.
+    [ -e "$1.sum" ] || sharing+=(-XX:+VerifySharedSpaces)
   fi
   shift
-  exec "$BALSA_JAVA" "${BALSA_START[@]}" "${sharing[@]}" "$@"
+  balsa_exec "${BALSA_START[@]}" ${sharing[@]+"${sharing[@]}"} "$@"
 }
 
 # balsa_take MODULE [REFERENCE]: puts the jars that Maven has made where they are run from, as built at the time of the

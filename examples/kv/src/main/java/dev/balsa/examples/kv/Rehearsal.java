@@ -3,7 +3,6 @@ package dev.balsa.examples.kv;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.launcher.ClusterCommand;
-import dev.balsa.examples.kv.probe.Probe;
 import dev.balsa.examples.kv.proto.ClusterGrpc;
 import dev.balsa.examples.kv.proto.CompactionRequest;
 import dev.balsa.examples.kv.proto.Compare;
@@ -26,14 +25,21 @@ import dev.balsa.examples.kv.proto.WatchRequest;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.StartException;
-import dev.balsa.examples.kv.trial.Ports;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import java.io.IOException;
-import java.net.Proxy;
-import java.net.URI;
+import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -44,6 +50,9 @@ import picocli.CommandLine;
 /**
  * Goes through the first seconds of a cluster, its clients' side included, and ends. The scripts
  * have the JVM note which classes that takes, and keep them in an archive that members start from.
+ *
+ * <p>Only builds run this. It opens no port: the members use Unix sockets in the working directory,
+ * which must be private because they authenticate no one.
  */
 final class Rehearsal {
   private static final int PATIENCE_SECONDS = 60;
@@ -53,8 +62,8 @@ final class Rehearsal {
 
   private final Path directory;
 
-  /** The members' client ports, then their peer ports, then two for the launcher. */
-  private final int firstPort = Ports.reserve(2 * MEMBERS + 2);
+  private final EventLoopGroup loops =
+      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
 
   private Rehearsal(Path directory) {
     this.directory = directory;
@@ -84,39 +93,47 @@ final class Rehearsal {
     while (!Files.exists(directory.resolve("m0"))) {
       Thread.sleep(20);
     }
-    ManagedChannel first = connect(firstPort);
-    try (KvMember second = start(1)) {
-      try (KvMember third = start(2)) {
-        // At least one of them forwards to the leader.
-        call(first);
-        call(connect(third.clientPort()));
-      }
-      // The third member recovers its log, and then needs a snapshot.
-      call(connect(second.clientPort()));
-      call(first);
-      try (KvMember third = start(2)) {
-        call(connect(third.clientPort()));
-        URI.create(url(0) + "/readyz").toURL().openConnection(Proxy.NO_PROXY).getContentLength();
-        Probe.metrics("127.0.0.1:" + firstPort);
-      }
-    }
+    ManagedChannel first = connect(0);
+    KvMember second = start(1);
+    KvMember third = start(2);
+    // At least one of them forwards to the leader.
+    call(first);
+    call(connect(2));
+    third.close();
+    // The third member recovers its log, and then needs a snapshot.
+    call(connect(1));
+    call(first);
+    third = start(2);
+    call(connect(2));
+    get("/readyz");
+    get("/metrics");
+    third.close();
+    second.close();
+    // Loads the classes for TCP, without binding or connecting.
+    loops.register(new NioServerSocketChannel()).sync();
+    loops.register(new NioSocketChannel()).sync();
   }
 
-  /** Its member is a program that ends at once. Main's shutdown hook sets the exit status, 0. */
+  /** Main's shutdown hook sets the exit status, 0. */
   private void runLauncherAndExit() throws InterruptedException {
     System.setProperty("balsa.kv", "true");
-    ClusterCommand.main(
-        new String[] {
-          "up",
-          "--members=1",
-          "--data-dir=" + directory.resolve("launcher"),
-          "--client-port=" + (firstPort + 2 * MEMBERS),
-          "--peer-port=" + (firstPort + 2 * MEMBERS + 1)
-        });
+    ClusterCommand.main(new String[] {"status", "--data-dir=" + directory.resolve("launcher")});
   }
 
-  private String url(int portOffset) {
-    return "http://127.0.0.1:" + (firstPort + portOffset);
+  /** The members' client sockets come first, then their peer sockets. */
+  private static String socket(int number) {
+    return "localhost:" + (number + 1);
+  }
+
+  private static String url(int number) {
+    return "unix://" + socket(number);
+  }
+
+  private static void get(String path) throws IOException {
+    try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket(0)))) {
+      channel.write(StandardCharsets.UTF_8.encode("GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n"));
+      channel.read(ByteBuffer.allocate(1));
+    }
   }
 
   private String[] flags(int member) {
@@ -142,9 +159,14 @@ final class Rehearsal {
     return KvMember.start(parser.<ServerCommand>getCommand().call());
   }
 
-  private static ManagedChannel connect(int port) throws InterruptedException {
+  private ManagedChannel connect(int member) throws InterruptedException {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+        NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket(member)))
+            .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class)
+            .eventLoopGroup(loops)
+            .overrideAuthority("localhost")
+            .usePlaintext()
+            .build();
     while (channel.getState(true) != ConnectivityState.READY) {
       Thread.sleep(20);
       channel.resetConnectBackoff();

@@ -49,8 +49,13 @@ class ClassArchiveTest {
     String commands = "umask 077; mkdir -p \"$BALSA_CACHE_DIR\"; balsa_cache_name";
     Path archive = cache.resolve(bash(cache.toString(), commands));
     Files.createFile(archive);
+    writeChecksum(archive);
     setMode(archive, "r--------");
     return archive;
+  }
+
+  private void writeChecksum(Path archive) {
+    bash("", "cksum <'%1$s' >'%1$s.sum'".formatted(archive));
   }
 
   private static void setMode(Path path, String mode) throws IOException {
@@ -92,6 +97,52 @@ class ClassArchiveTest {
     Files.setLastModifiedTime(home.resolve("lib/kv.jar"), FileTime.fromMillis(0));
     Files.setLastModifiedTime(home.resolve("lib"), FileTime.fromMillis(0));
     assertThat(chosen(cache)).isEmpty();
+  }
+
+  @Test
+  void ignoresACorruptArchive() throws IOException {
+    Path installed = Files.writeString(home.resolve("lib/classes.jsa"), "good");
+    writeChecksum(installed);
+    assertThat(chosen(cache)).isEqualTo(installed.toString());
+    Files.writeString(installed, "g00d");
+    Path archive = cached();
+    assertThat(chosen(cache)).isEqualTo(archive.toString());
+    setMode(archive, "rw-------");
+    Files.writeString(archive, "bad");
+    assertThat(chosen(cache)).isEmpty();
+  }
+
+  @Test
+  void rebuildsFromTheMembersOwnClassListWithoutRunningAProgram() throws IOException {
+    Path java =
+        Files.writeString(
+            home.resolve("bin/java"),
+            """
+        #!/bin/sh
+        case $* in
+          *-version) echo size_t MaxHeapSize = 4000000000; exit ;;
+          *-Xshare:dump*) ;;
+          *) touch "$0.ran"; exit 1 ;;
+        esac
+        for word; do case $word in -XX:SharedClassListFile=*) list=${word#*=} ;; esac; done
+        cp "$list" "${word#*=}"
+        """);
+    setMode(java, "rwx------");
+    Path archive = cached();
+    String loaded = "dev/balsa/examples/kv/server/ClientPort";
+    bash(
+        "",
+        """
+        set +e; BALSA_JAVA='%s' file='%s'
+        sleep() { command sleep 0.01; }
+        (echo %s; printf dev/bal) >"$file.$$.list"
+        balsa_cache_archive "$file" $$
+        """
+            .formatted(java, archive, loaded));
+    assertThat(archive).hasContent(loaded);
+    assertThat(chosen(cache)).isEqualTo(archive.toString());
+    assertThat(home.resolve("bin/java.ran")).doesNotExist();
+    assertThat(cache).isDirectoryNotContaining("glob:**.{list,lock,new}");
   }
 
   @Test

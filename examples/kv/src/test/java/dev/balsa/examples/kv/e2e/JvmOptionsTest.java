@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The options that the scripts give to the JVM. Here {@code java} prints its arguments. */
+class JvmOptionsTest {
+  private static final String KV = "examples/kv/bin/balsa-kv";
+
+  @TempDir private Path home;
+
+  @BeforeEach
+  void unpack() throws IOException {
+    Path library = Project.root().resolve("examples/kv/bin/lib.sh");
+    // Where the scripts look for it. A VERSION file keeps them from building.
+    Files.copy(library, file("examples/kv/bin/lib.sh"));
+    Files.createFile(file("examples/kv/VERSION"));
+    Files.createFile(file("examples/kv/lib/classes.jsa"));
+    Files.copy(
+        Project.root().resolve("maelstrom/simulator/jvm.options"),
+        file("examples/kv/conf/simulate.options"));
+    Files.writeString(file("jdk/release"), "JAVA_VERSION=\"25\"\n");
+    Path java = Files.writeString(file("jdk/bin/java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+    assertThat(java.toFile().setExecutable(true)).isTrue();
+    Files.writeString(file("z options"), "# it's ours\r\n\"-XX:+UseZGC\"\r\n");
+    Files.writeString(file("nested"), "-XX:Flags=flags");
+    Files.writeString(file("flags"), "+PrintGC\n+UseZGC\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    KV + ", run, G1",
+    "examples/counter/bin/counter, 1, G1",
+    "examples/ledger/bin/ledger, member, G1",
+    "examples/jobs/bin/jobs, host, G1",
+    "examples/kv/bin/balsa-cluster, status, Serial",
+    "examples/bench/bin/bench, run, Serial",
+    "examples/integrations/admin/bin/balsa-admin, run, Serial",
+    "maelstrom/bin/maelstrom, run, Serial",
+    "maelstrom/bin/maelstrom-node, run, Serial",
+    "maelstrom/bin/simulate, run, Serial",
+    "raft-storage-wal/bin/wal, run, Serial"
+  })
+  void eachScriptSelectsACollectorUnlessTheUserHas(String script, String verb, String collector)
+      throws IOException {
+    String option = "-XX:+Use" + collector + "GC";
+    assertThat(run("BALSA_JAVA_OPTS=", script, verb)).contains(option);
+    assertThat(run("JAVA_TOOL_OPTIONS=-XX:+UseParallelGC", script, verb)).doesNotContain(option);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "BALSA_JAVA_OPTS=-XX:+UseSerialGC, -XX:+UseG1GC",
+    "_JAVA_OPTIONS=-XX:+AggressiveHeap, -XX:+UseG1GC",
+    "JDK_JAVA_OPTIONS=\"@z options\", -XX:+UseG1GC",
+    "BALSA_JAVA_OPTS=-XX:VMOptionsFile=nested, -XX:+UseG1GC",
+    "BALSA_JAVA_OPTS=-Xmx131072k, -XX:MaxNewSize",
+    "JAVA_TOOL_OPTIONS=-XX:MaxGCPauseMillis=9, -XX:MaxGCPauseMillis",
+    "JAVA_TOOL_OPTIONS=-XX:-ExitOnOutOfMemoryError, -XX:+ExitOnOutOfMemoryError",
+    "JDK_JAVA_OPTIONS=-Dio.netty.jfr.enabled=true, -Dio.netty.jfr",
+    "BALSA_JAVA_OPTS=-XX:AOTCache=a, -XX:SharedArchiveFile",
+    "JAVA_TOOL_OPTIONS=-XX:SharedArchiveFile=a, -XX:SharedArchiveFile"
+  })
+  void aUsersOptionReplacesTheDefault(String variable, String dropped) throws IOException {
+    assertThat(run("BALSA_JAVA_OPTS=-Xmx16g", KV, "run"))
+        .anyMatch(word -> word.startsWith(dropped));
+    assertThat(run(variable, KV, "run"))
+        .noneMatch(word -> word.startsWith(dropped) || word.startsWith("-Xshare"));
+  }
+
+  @Test
+  void optionsAreNotExpandedAndCommentsChooseNothing() throws IOException {
+    Files.createFile(file("-Da=b"));
+    Files.writeString(file("comment"), "# -XX:+UseZGC\n");
+    assertThat(run("BALSA_JAVA_OPTS=-Da=* @comment", KV, "run")).contains("-Da=*", "-XX:+UseG1GC");
+  }
+
+  private List<String> run(String variable, String script, String verb) throws IOException {
+    Files.writeString(file(script), Files.readString(Project.root().resolve(script)));
+    return Shell.in(
+            home,
+            "env",
+            "-i",
+            "PATH=" + System.getenv("PATH"),
+            "JAVA_HOME=" + home.resolve("jdk"),
+            "BALSA_CACHE_DIR=",
+            variable,
+            "bash",
+            script,
+            verb,
+            "argument")
+        .succeeds()
+        .out()
+        .lines()
+        .toList();
+  }
+
+  private Path file(String name) throws IOException {
+    Path file = home.resolve(name);
+    Files.createDirectories(file.getParent());
+    return file;
+  }
+}
