@@ -369,6 +369,8 @@
           <version>${maven-jar-plugin.version}</version>
           <configuration>
             <outputDirectory>${jar.directory}</outputDirectory>
+            <!-- Modules depend on test jars, so these must exist, if empty, when no tests are compiled. -->
+            <skip>false</skip>
             <archive>
               <manifest>
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
@@ -403,53 +405,6 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
-        <executions>
-          <execution>
-            <!--
-              Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". A listed file that is gone
-              matches in any package of its source root: it has been moved.
-            -->
-            <id>list-unchecked-sources</id>
-            <phase>initialize</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
-            <configuration>
-              <exportAntProperties>true</exportAntProperties>
-              <target>
-                <resourcelist id="listed" basedir="${maven.multiModuleProjectDirectory}">
-                  <file file="${maven.multiModuleProjectDirectory}/.mvn/unchecked-sources.txt"/>
-                  <filterchain>
-                    <linecontainsregexp>
-                      <regexp pattern="^[^#].*\.java"/>
-                    </linecontainsregexp>
-                  </filterchain>
-                </resourcelist>
-                <pathconvert property="unchecked.in.place" pathsep="|" dirsep="/">
-                  <restrict>
-                    <resources refid="listed"/>
-                    <exists/>
-                  </restrict>
-                  <regexpmapper from="([^/]+/src/(main|test)/java/.*)" to="\1" handledirsep="true"/>
-                </pathconvert>
-                <pathconvert property="unchecked.moved" pathsep="|" dirsep="/">
-                  <restrict>
-                    <resources refid="listed"/>
-                    <not>
-                      <exists/>
-                    </not>
-                  </restrict>
-                  <regexpmapper from="([^/]+/src/(main|test)/java)/.*/([^/]+)" to="\1/.*/\3" handledirsep="true"/>
-                </pathconvert>
-                <property name="unchecked.sources" value="${unchecked.in.place}|${unchecked.moved}"/>
-              </target>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
@@ -490,106 +445,245 @@
             <arg>-XDcompilePolicy=simple</arg>
             <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>
-          <annotationProcessorPaths>
-            <path>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${error-prone.version}</version>
-            </path>
-            <path>
-              <groupId>com.uber.nullaway</groupId>
-              <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
-            </path>
-          </annotationProcessorPaths>
         </configuration>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <compilerArgs combine.children="append">
-                <!-- NullAway checks only @NullMarked classes, so a class without the annotation is an error. -->
-                <arg>${error-prone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify} -Xep:RequireExplicitNullMarking:ERROR</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <useModulePath>false</useModulePath>
-              <compilerArgs combine.children="append">
-                <arg>${error-prone.args} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
-              </compilerArgs>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-source-plugin</artifactId>
-        <version>${maven-source-plugin.version}</version>
-        <executions>
-          <execution>
-            <id>attach-sources</id>
-            <goals>
-              <goal>jar-no-fork</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-        <version>${maven-javadoc-plugin.version}</version>
-        <configuration>
-          <doclint>all,-missing</doclint>
-          <failOnWarnings>true</failOnWarnings>
-          <notimestamp>true</notimestamp>
-          <quiet>true</quiet>
-          <!-- Generated from schemas, which are their documentation. -->
-          <excludePackageNames>*.proto</excludePackageNames>
-          <additionalJOptions>
-            <option>-J${quick.compiler}</option>
-            <option>-J-XX:+UseSerialGC</option>
-          </additionalJOptions>
-        </configuration>
-        <executions>
-          <execution>
-            <id>attach-javadocs</id>
-            <goals>
-              <goal>jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <version>${spotless-maven-plugin.version}</version>
-        <configuration>
-          <java>
-            <googleJavaFormat>
-              <version>${google-java-format.version}</version>
-            </googleJavaFormat>
-            <licenseHeader>
-              <content>// SPDX-License-Identifier: Apache-2.0</content>
-              <delimiter>(package|import|module|open|/\*\*|@)</delimiter>
-            </licenseHeader>
-          </java>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>check</goal>
-            </goals>
-            <phase>validate</phase>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!-- Static checks, sources and javadoc. In a profile, so that a fast build does not even download their plugins. -->
+    <profile>
+      <id>full</id>
+      <activation>
+        <property>
+          <name>!balsa.fast</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <!--
+                  Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". A listed file that is gone
+                  matches in any package of its source root: it has been moved.
+                -->
+                <id>list-unchecked-sources</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <exportAntProperties>true</exportAntProperties>
+                  <target>
+                    <resourcelist id="listed" basedir="${maven.multiModuleProjectDirectory}">
+                      <file file="${maven.multiModuleProjectDirectory}/.mvn/unchecked-sources.txt"/>
+                      <filterchain>
+                        <linecontainsregexp>
+                          <regexp pattern="^[^#].*\.java"/>
+                        </linecontainsregexp>
+                      </filterchain>
+                    </resourcelist>
+                    <pathconvert property="unchecked.in.place" pathsep="|" dirsep="/">
+                      <restrict>
+                        <resources refid="listed"/>
+                        <exists/>
+                      </restrict>
+                      <regexpmapper from="([^/]+/src/(main|test)/java/.*)" to="\1" handledirsep="true"/>
+                    </pathconvert>
+                    <pathconvert property="unchecked.moved" pathsep="|" dirsep="/">
+                      <restrict>
+                        <resources refid="listed"/>
+                        <not>
+                          <exists/>
+                        </not>
+                      </restrict>
+                      <regexpmapper from="([^/]+/src/(main|test)/java)/.*/([^/]+)" to="\1/.*/\3" handledirsep="true"/>
+                    </pathconvert>
+                    <property name="unchecked.sources" value="${unchecked.in.place}|${unchecked.moved}"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${error-prone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <!-- NullAway checks only @NullMarked classes, so a class without the annotation is an error. -->
+                    <arg>${error-prone.args} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify} -Xep:RequireExplicitNullMarking:ERROR</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <useModulePath>false</useModulePath>
+                  <compilerArgs combine.children="append">
+                    <arg>${error-prone.args} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>${maven-source-plugin.version}</version>
+            <executions>
+              <execution>
+                <id>attach-sources</id>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>${maven-javadoc-plugin.version}</version>
+            <configuration>
+              <doclint>all,-missing</doclint>
+              <failOnWarnings>true</failOnWarnings>
+              <notimestamp>true</notimestamp>
+              <quiet>true</quiet>
+              <!-- Generated from schemas, which are their documentation. -->
+              <excludePackageNames>*.proto</excludePackageNames>
+              <additionalJOptions>
+                <option>-J${quick.compiler}</option>
+                <option>-J-XX:+UseSerialGC</option>
+              </additionalJOptions>
+            </configuration>
+            <executions>
+              <execution>
+                <id>attach-javadocs</id>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <version>${spotless-maven-plugin.version}</version>
+            <configuration>
+              <java>
+                <googleJavaFormat>
+                  <version>${google-java-format.version}</version>
+                </googleJavaFormat>
+                <licenseHeader>
+                  <content>// SPDX-License-Identifier: Apache-2.0</content>
+                  <delimiter>(package|import|module|open|/\*\*|@)</delimiter>
+                </licenseHeader>
+              </java>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>validate</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- mvn package -Dbalsa.fast: only what is needed to run. The scripts build this way. -->
+    <profile>
+      <id>fast</id>
+      <activation>
+        <property>
+          <name>balsa.fast</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <skipE2e>true</skipE2e>
+        <jacoco.skip>true</jacoco.skip>
+        <!-- A newer JDK's new warnings must not keep a user from running Balsa. -->
+        <lint.args>-Xlint:none</lint.args>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>mark-classes-unchecked</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <touch file="${project.build.directory}/unchecked" mkdirs="true"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- The static checks run inside the compiler, which would take the classes of a fast build as up to date. -->
+    <profile>
+      <id>full-after-fast</id>
+      <activation>
+        <property>
+          <name>!balsa.fast</name>
+        </property>
+        <file>
+          <exists>${basedir}/target/unchecked</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>delete-unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <delete dir="${project.build.outputDirectory}"/>
+                    <delete file="${project.build.directory}/unchecked"/>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- mvn -Pquick test: the unit tests without long searches, tests tagged "slow" and coverage. -->
     <profile>
       <id>quick</id>
