@@ -62,9 +62,6 @@ final class Rehearsal {
 
   private final Path directory;
 
-  private final EventLoopGroup loops =
-      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-
   private Rehearsal(Path directory) {
     this.directory = directory;
   }
@@ -93,18 +90,19 @@ final class Rehearsal {
     while (!Files.exists(directory.resolve("m0"))) {
       Thread.sleep(20);
     }
-    ManagedChannel first = connect(0);
+    EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    ManagedChannel first = connect(0, loops);
     KvMember second = start(1);
     KvMember third = start(2);
     // At least one of them forwards to the leader.
     call(first);
-    call(connect(2));
+    call(connect(2, loops));
     third.close();
     // The third member recovers its log, and then needs a snapshot.
-    call(connect(1));
+    call(connect(1, loops));
     call(first);
     third = start(2);
-    call(connect(2));
+    call(connect(2, loops));
     get("/readyz");
     get("/metrics");
     third.close();
@@ -159,7 +157,8 @@ final class Rehearsal {
     return KvMember.start(parser.<ServerCommand>getCommand().call());
   }
 
-  private ManagedChannel connect(int member) throws InterruptedException {
+  private static ManagedChannel connect(int member, EventLoopGroup loops)
+      throws InterruptedException {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(UnixDomainSocketAddress.of(socket(member)))
             .channelType(NioDomainSocketChannel.class, UnixDomainSocketAddress.class)
