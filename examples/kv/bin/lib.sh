@@ -361,8 +361,8 @@ balsa_cache_archive() (
   # the classes for requests are added. The names of a jar's entries are not compressed.
   classes=$(
     sed -e '$d' -e '/ source: /d' "$list"
-    LC_ALL=C grep -ahoE '(dev|io)/[A-Za-z0-9_/$]+\.class' "${jars%/*}"/{kv,grpc-netty,netty-codec-http2}-*.jar |
-      sed 's/\.class$//' | sort -u
+    LC_ALL=C grep -ahoE '(dev/|io/|com/google/protobuf/Descriptor)[A-Za-z0-9_/$]+\.class' \
+      "${jars%/*}"/{kv,grpc-netty,netty-codec-http2,protobuf-java}-*.jar | sed 's/\.class$//' | sort -u
   )
   # A new file, because the member still writes to the old one.
   rm -f -- "$list" "$archive" "$archive.sum"
