@@ -23,7 +23,7 @@ final class JsonRequests {
   /** Above the three levels that each of 49 nested transactions takes. */
   static final int MAX_DEPTH = 160;
 
-  /** A value in the parser's tree, and its field in the message. */
+  /** A parsed value, and its field in the message. */
   private static final int BYTES_PER_VALUE = 256;
 
   /** Parsing copies the text into strings, and those into the message. */
@@ -91,6 +91,9 @@ final class JsonRequests {
 
   private void scan(byte b) throws StatusException {
     if (isInString) {
+      if (b >= 0 && b < ' ') {
+        throw invalid("malformed JSON: escape line breaks and other control characters in strings");
+      }
       isInString = isEscaped || b != '"';
       isEscaped = !isEscaped && b == '\\';
     } else if (b == '"') {
