@@ -2,6 +2,8 @@
 package dev.balsa.examples.kv.auth;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -11,6 +13,7 @@ import java.util.Map;
 import org.jose4j.json.JsonUtil;
 import org.jose4j.jwa.AlgorithmConstraints;
 import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.lang.HashUtil;
 import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +30,12 @@ public final class JwtTokens {
           "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "HS256",
           "HS384", "HS512", "EdDSA");
 
-  private static final int MAX_LENGTH = 4_096;
+  /** The header is parsed before the signature is checked; the claims only after it. */
+  private static final int MAX_HEADER_LENGTH = 4_096;
+
+  /** A longer token is cached by its hash. */
+  private static final int MAX_KEY_LENGTH = 4_096;
+
   private static final int MAX_CACHED = 4_096;
 
   /**
@@ -49,13 +57,13 @@ public final class JwtTokens {
   /**
    * Every call carries its token, and a signature takes milliseconds of an event loop to verify.
    */
-  private final Map<String, Claims> verified =
+  private final Map<Object, Claims> verified =
       Collections.synchronizedMap(
           new LinkedHashMap<>(16, 0.75f, true) {
             private static final long serialVersionUID = 1;
 
             @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Claims> eldest) {
+            protected boolean removeEldestEntry(Map.Entry<Object, Claims> eldest) {
               return size() > MAX_CACHED;
             }
           });
@@ -117,17 +125,31 @@ public final class JwtTokens {
 
   /** The claims, even of an expired token; null if it is malformed or its signature is wrong. */
   public @Nullable Claims verify(String token) {
-    if (token.length() > MAX_LENGTH) {
+    if (token.indexOf('.') > MAX_HEADER_LENGTH) {
       return null;
     }
-    Claims claims = verified.get(token);
+    Object key = token.length() > MAX_KEY_LENGTH ? hashOf(token) : token;
+    Claims claims = verified.get(key);
     if (claims == null) {
       claims = parse(token);
       if (claims != null) {
-        verified.put(token, claims);
+        verified.put(key, claims);
       }
     }
     return claims;
+  }
+
+  /** Not a string, so that no client can present it as a token. */
+  private static ByteBuffer hashOf(String token) {
+    return ByteBuffer.wrap(
+        HashUtil.getMessageDigest("SHA-256").digest(token.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /**
+   * An outside issuer cannot know the auth revision and may state 2^64 - 1, which must not wrap.
+   */
+  private static long saturated(Number claim) {
+    return (long) claim.doubleValue();
   }
 
   private @Nullable Claims parse(String token) {
@@ -143,7 +165,7 @@ public final class JwtTokens {
           && claims.get("revision") instanceof Number revision
           && claims.getOrDefault("nbf", 0) instanceof Number notBefore
           && claims.getOrDefault("exp", Long.MAX_VALUE) instanceof Number expires) {
-        return new Claims(user, revision.longValue(), notBefore.longValue(), expires.longValue());
+        return new Claims(user, saturated(revision), saturated(notBefore), saturated(expires));
       }
       return null;
     } catch (JoseException | RuntimeException e) {

@@ -31,6 +31,8 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.time.Duration;
 import java.util.Base64;
+import org.jose4j.jws.JsonWebSignature;
+import org.jose4j.keys.HmacKey;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +102,24 @@ class JwtTest {
         token.replaceFirst(
             "\\..*\\.", "." + base64("{\"username\":\"root\",\"revision\":7}") + ".");
     assertThat(verifier.verify(forged)).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"9223372036854775808, 0", "18446744073709551615, 0", "1e30, 9000"})
+  void anOutsideIssuerMayStateHugeNumbersAndLongClaims(String number, int padding)
+      throws Exception {
+    Path secret = Files.writeString(home.resolve("secret"), "s".repeat(32));
+    JsonWebSignature issued = new JsonWebSignature();
+    issued.setAlgorithmHeaderValue("HS256");
+    issued.setKey(new HmacKey(Files.readAllBytes(secret)));
+    issued.setPayload(
+        "{\"username\":\"u\",\"revision\":%s,\"exp\":%s,\"groups\":\"%s\"}"
+            .formatted(number, number, "g".repeat(padding)));
+    String token = issued.getCompactSerialization();
+    JwtTokens tokens = open("HS256", null, "secret");
+    assertThat(tokens.verify(token))
+        .isEqualTo(new JwtTokens.Claims("u", Long.MAX_VALUE, 0, Long.MAX_VALUE));
+    assertThat(tokens.verify(token + "AAAA")).isNull();
   }
 
   @Test

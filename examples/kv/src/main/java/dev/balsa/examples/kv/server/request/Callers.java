@@ -42,6 +42,8 @@ public final class Callers {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final String BEARER = "Bearer ";
+
   private static final Context.Key<Credentials> CREDENTIALS = Context.key("balsa-credentials");
 
   /** A time at which no token has expired. */
@@ -121,7 +123,7 @@ public final class Callers {
   public Context note(Context context, ServerCall<?, ?> call, Metadata headers) {
     String token = headers.containsKey(TOKEN) ? headers.get(TOKEN) : headers.get(AUTHORIZATION);
     if (token != null) {
-      Credentials shown = new Credentials(token, null);
+      Credentials shown = new Credentials(withoutScheme(token), null);
       shown.mayBeOld =
           jwt != null && LENIENT_SERVICES.contains(call.getMethodDescriptor().getServiceName());
       return context.withValue(CREDENTIALS, shown);
@@ -132,6 +134,10 @@ public final class Callers {
       return context;
     }
     return context.withValue(CREDENTIALS, new Credentials(null, session));
+  }
+
+  private static String withoutScheme(String token) {
+    return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
   }
 
   /** Whether this call shows a token that is newer than what this member has applied. */
