@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.connection.AdmissionHandler;
+import dev.balsa.examples.kv.server.connection.ClientConnection;
 import dev.balsa.examples.kv.server.connection.ProtocolSwitch;
 import dev.balsa.examples.kv.server.connection.ProtocolSwitch.Protocol;
 import dev.balsa.examples.kv.server.grpc.Door;
@@ -94,6 +95,7 @@ final class ClientPort implements AutoCloseable {
             .permitKeepAliveWithoutCalls(true)
             .maxConcurrentCallsPerConnection(limits.maxConcurrentStreams())
             .maxInboundMessageSize(limits.maxMessageBytes())
+            .maxInboundMetadataSize(ClientConnection.MAX_HEADER_BYTES)
             .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES);
     if (keepAlive.interval().isZero() || keepAlive.timeout().isZero()) {
       builder.keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS);

@@ -3,6 +3,8 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.connection.ClientConnection;
 import dev.balsa.examples.kv.server.connection.ClientConnections;
+import dev.balsa.examples.kv.server.connection.Http1Transport;
+import dev.balsa.examples.kv.server.connection.HttpTransport;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
@@ -11,12 +13,13 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
-import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.ssl.DelegatingSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import javax.net.ssl.SSLEngine;
 
 /** Serves what the client port answers to plain HTTP on addresses of its own, for monitoring. */
 final class MetricsPort implements AutoCloseable {
@@ -39,12 +42,13 @@ final class MetricsPort implements AutoCloseable {
       List<String> urls,
       SslContext tls,
       ClientConnections.Port connections,
-      Function<ClientConnection, ChannelHandler> http)
+      Function<HttpTransport, HttpTransport.Receiver> http)
       throws StartException {
     MetricsPort port = new MetricsPort();
     try {
       for (Listener listener : Listener.allOf(FLAG, urls)) {
-        port.bind(listener, listener.tls(tls), connections, http);
+        port.bind(
+            listener, listener.tls(tls == null ? null : withoutHttp2(tls)), connections, http);
       }
       return port;
     } catch (StartException e) {
@@ -53,11 +57,22 @@ final class MetricsPort implements AutoCloseable {
     }
   }
 
+  /** The client port's TLS would negotiate HTTP/2, which this port does not speak. */
+  private static SslContext withoutHttp2(SslContext tls) {
+    return new DelegatingSslContext(tls) {
+      @Override
+      protected void initEngine(SSLEngine engine) {
+        engine.setHandshakeApplicationProtocolSelector(
+            (unused, offered) -> offered.contains("http/1.1") ? "http/1.1" : "");
+      }
+    };
+  }
+
   private void bind(
       Listener listener,
       Function<ByteBufAllocator, ChannelHandler> tls,
       ClientConnections.Port connections,
-      Function<ClientConnection, ChannelHandler> http)
+      Function<HttpTransport, HttpTransport.Receiver> http)
       throws StartException {
     ServerBootstrap server =
         new ServerBootstrap()
@@ -71,10 +86,7 @@ final class MetricsPort implements AutoCloseable {
                     if (tls != null) {
                       channel.pipeline().addLast(tls.apply(channel.alloc()));
                     }
-                    channel
-                        .pipeline()
-                        .addLast(new HttpServerCodec())
-                        .addLast(http.apply(connection));
+                    channel.pipeline().addLast(new Http1Transport(connection, http));
                   }
                 });
     var bound = server.bind(listener.address()).awaitUninterruptibly();

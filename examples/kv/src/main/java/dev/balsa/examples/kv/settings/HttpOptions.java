@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the client port serves over HTTP/1, and to whom.
+ * What the client port serves over HTTP, and to whom.
  *
  * @param hasGateway whether the JSON gateway is served
  * @param corsOrigins the origins whose pages may read responses; {@code *} or none for all

@@ -11,7 +11,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param limits what clients may ask for
  * @param keepAlive the pings on gRPC connections
- * @param http what the client port serves over HTTP/1
+ * @param http what the client port serves over HTTP
  * @param gates the feature gates that are on
  * @param httpUrls if there are any, HTTP is served there and the client URLs serve only gRPC
  * @param morePeerUrls where it listens for members besides the first peer URL

@@ -22,8 +22,8 @@ public final class TlsContexts {
   private static final String REJECT_RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";
   private static final String DISABLED_EXTENSIONS = "jdk.tls.server.disableExtensions";
 
-  /** gRPC asks for h2 alone. A client that takes either, as curl does, wants HTTP/1.1's routes. */
-  private static final List<String> APPLICATION_PROTOCOLS = List.of("http/1.1", "h2");
+  /** A proxy offers both, and only HTTP/2 carries gRPC as well as the HTTP routes. */
+  private static final List<String> APPLICATION_PROTOCOLS = List.of("h2", "http/1.1");
 
   private TlsContexts() {}
 

@@ -14,6 +14,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -159,6 +163,7 @@ class GatewayTest {
     assertError(http.post("/v3/kv/put", "[]"), 400, 3, "must be a JSON object");
     assertError(http.post("/v3/kv/put", "{'key':'aw=='}"), 400, 3, "malformed JSON at line 1");
     assertError(http.post("/v3/kv/put", json("{'key':'a'}")), 400, 3, "invalid PutRequest");
+    assertError(http.post("/v3/kv/put", json("{'x':'\n'}")), 400, 3, "escape line breaks");
     for (String field :
         List.of("'value':1234", "'value':['dg==']", "'lease':[1]", "'prevKv':'true'")) {
       assertError(http.post("/v3/kv/put", json("{'key':'aw=='," + field + "}")), 400, 3, "must be");
@@ -211,6 +216,16 @@ class GatewayTest {
     http.send("POST /v3/kv/range HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 14\r\n\r\n");
     assertThat(http.head().status()).isEqualTo(100);
     assertThat(http.send(KEY).response().status()).isEqualTo(200);
+
+    assertThat(http.send("HEAD /metrics HTTP/1.1\r\n\r\n").head().status()).isEqualTo(200);
+    call("kv/range", KEY, "Baggage: " + "x".repeat(60_000));
+    assertThat(connect().send("GET / HTTP/1.1\r\nA: " + "x".repeat(65_535)).response().body())
+        .contains("the headers exceed 65536 bytes");
+    // A proxy could disagree on where this request ends.
+    HttpConnection ambiguous = connect();
+    assertThat(ambiguous.post("/v3/kv/range", "", "Transfer-Encoding: chunked").status())
+        .isEqualTo(400);
+    assertThat(ambiguous.isClosedByServer()).isTrue();
 
     HttpConnection old =
         connect().send("POST /v3/lease/keepalive HTTP/1.0\r\nContent-Length: 4\r\n\r\n{}{}");
@@ -413,7 +428,9 @@ class GatewayTest {
             .setIsCertificateAuthority(true)
             .buildSelfSigned();
     Path certificate = Files.writeString(directory.resolve("crt"), root.getCertificatePEM());
+    int metricsPort = Ports.reserve();
     start(
+        "--listen-metrics-urls=https://127.0.0.1:" + metricsPort,
         "--listen-client-urls=https://127.0.0.1:0",
         "--cert-file=" + certificate,
         "--key-file=" + Files.writeString(directory.resolve("key"), root.getPrivateKeyPEM()),
@@ -437,6 +454,18 @@ class GatewayTest {
           .contains("token");
     }
     assertThat(http.get("/health").status()).isEqualTo(200);
+
+    // This client offers both protocols, as proxies do.
+    HttpClient both = HttpClient.newBuilder().sslContext(tls).build();
+    var put =
+        HttpRequest.newBuilder(
+                URI.create("https://127.0.0.1:" + member.clientPort() + "/v3/kv/put"))
+            .POST(HttpRequest.BodyPublishers.ofString(PUT));
+    var overHttp2 = both.send(put.build(), BodyHandlers.ofString());
+    assertThat(overHttp2.version()).isEqualTo(HttpClient.Version.HTTP_2);
+    assertThat(overHttp2.body()).isEqualTo(refused.body());
+    var probe = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + metricsPort + "/livez"));
+    assertThat(both.send(probe.build(), BodyHandlers.ofString()).body()).isEqualTo("ok\n");
   }
 
   @Test

@@ -19,6 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class ClientConnection extends ChannelDuplexHandler {
+  /** The limit of a request's gRPC metadata or HTTP headers. */
+  public static final int MAX_HEADER_BYTES = 64 << 10;
+
+  /** Headers up to the size of an HTTP/2 frame are budgeted with the connection. */
+  private static final int FREE_HEADER_BYTES = 16 << 10;
+
   /** A transfer that moves less than this between two checks, a second apart, is stalled. */
   private static final int MIN_PROGRESS_BYTES = 64 << 10;
 
@@ -46,6 +52,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
   private @Nullable Protocol protocol;
   private boolean isUsed;
   private boolean isPaused;
+  private long reservedHeaderBytes;
   private long movedBytes;
   private int stalledChecks;
   private volatile boolean isBusy;
@@ -72,6 +79,46 @@ public final class ClientConnection extends ChannelDuplexHandler {
       isUsed = true;
       port.onFirstRequest(this);
     }
+  }
+
+  /**
+   * Charges the largest headers that the connection has buffered, until it closes: a decoder keeps
+   * its grown buffer. Disconnects if they do not fit, or many connections could fill the heap with
+   * headers that never end.
+   */
+  void reserveHeaders(long bytes) {
+    long more = InboundMeter.COPIES * (bytes - FREE_HEADER_BYTES) - reservedHeaderBytes;
+    if (more <= 0 || !channel.isActive()) {
+      return;
+    }
+    if (requests.tryChargeLasting(more)) {
+      reservedHeaderBytes += more;
+    } else {
+      connections.warn(
+          "closing the connection from "
+              + channel.remoteAddress()
+              + ": there is no memory for its "
+              + bytes
+              + " bytes of headers");
+      disconnect();
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    requests.release(reservedHeaderBytes);
+    reservedHeaderBytes = 0;
+    context.fireChannelInactive();
+  }
+
+  /**
+   * Admits a request that is no gRPC call to the connection's share of the node's inbox.
+   *
+   * @return what releases it; null if the share is used up
+   */
+  public @Nullable Runnable tryEnterInbox(long bytes) {
+    long cost = Math.max(bytes, connections.minInboxBytes);
+    return inbox.tryCharge(cost) ? () -> inbox.release(cost) : null;
   }
 
   /** Whether it has had no request in flight since the last call. Any thread. */
@@ -189,7 +236,7 @@ public final class ClientConnection extends ChannelDuplexHandler {
     }
   }
 
-  Channel channel() {
+  public Channel channel() {
     return channel;
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import dev.balsa.examples.kv.server.memory.ResponseSize;
 import io.grpc.Attributes;
+import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -14,6 +15,8 @@ import io.netty.buffer.ByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * That server would take most of the CPU time of a put, and be most of the code that a new JVM must
  * compile. Admission control, interceptors and services see the same {@link ServerCall} either way.
  *
- * <p>The deadline is left to the client, which resets the stream when it expires; a request that is
- * still held back is then dropped. A write may be applied after its deadline on either path,
- * because a proposal cannot be cancelled.
+ * <p>As in that server, the stream is reset at its deadline, and a request that the service does
+ * not have by then is dropped. A write may be applied after its deadline on either path, because a
+ * proposal cannot be cancelled.
  *
  * <p><b>Threads.</b> The methods of {@link ServerCall}: any, one at a time. All else: the
  * connection's event loop.
@@ -63,6 +66,8 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   private @Nullable Listener<InputStream> service;
   private byte @Nullable [] request;
   private boolean isAnswered;
+  private @Nullable Deadline deadline;
+  private @Nullable Future<?> expiry;
 
   DirectCall(DirectResponses owner, int streamId, DirectMethods.Method method, Metadata headers) {
     this.owner = owner;
@@ -72,14 +77,34 @@ final class DirectCall extends ServerCall<InputStream, Object> {
     tracer = method.startTracer(headers);
   }
 
-  /** Passes the headers through admission control and the interceptors. */
-  void start() {
+  /**
+   * Passes the headers through admission control and the interceptors.
+   *
+   * @param timeout a well-formed {@link GrpcTimeout}, or null for none
+   */
+  void start(@Nullable CharSequence timeout) {
+    if (timeout != null) {
+      long nanos = GrpcTimeout.toNanos(timeout).orElseThrow();
+      deadline = Deadline.after(nanos, TimeUnit.NANOSECONDS);
+      expiry =
+          owner
+              .connection
+              .channel()
+              .eventLoop()
+              .schedule(this::expire, nanos, TimeUnit.NANOSECONDS);
+    }
     try {
       service = method.definition.getServerCallHandler().startCall(this, headers);
     } catch (RuntimeException | Error e) {
       fail(INTERNAL_ERROR, e);
     }
     isStarted = true;
+  }
+
+  private void expire() {
+    if (!isAnswered) {
+      owner.cancel(streamId);
+    }
   }
 
   /** Gives the service its request, now or when it asks for it. */
@@ -102,7 +127,10 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   private void deliver() {
     byte[] message = request;
     request = null;
-    if (message == null || service == null || isClosed) {
+    if (message == null
+        || service == null
+        || isClosed
+        || (deadline != null && deadline.isExpired())) {
       return;
     }
     try {
@@ -183,6 +211,9 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   }
 
   void onStreamClosed() {
+    if (expiry != null) {
+      expiry.cancel(false);
+    }
     request = null;
     isCancelled = !isAnswered;
     tracer.streamClosed(isAnswered ? status : Status.CANCELLED);

@@ -28,10 +28,13 @@ import org.jspecify.annotations.Nullable;
 public final class DirectMethods {
   private static final AsciiString POST = AsciiString.of("POST");
   private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
-  private static final AsciiString GRPC = AsciiString.of("application/grpc");
+  static final AsciiString GRPC = AsciiString.of("application/grpc");
   private static final AsciiString GRPC_PROTO = AsciiString.of("application/grpc+proto");
   private static final AsciiString ENCODING = AsciiString.of("grpc-encoding");
   private static final AsciiString IDENTITY = AsciiString.of("identity");
+
+  /** Held headers are charged to no account, and each field takes several objects. */
+  private static final int MAX_FIELDS = 64;
 
   /** The headers that interceptors and services read. A direct call has no other metadata. */
   private static final AsciiString[] METADATA = {
@@ -46,8 +49,7 @@ public final class DirectMethods {
   /**
    * Takes the methods of a service.
    *
-   * @param service as {@link AdmissionHandler#guard} returns it; every method is unary and ends by
-   *     itself, because a direct call leaves its deadline to the client
+   * @param service as {@link AdmissionHandler#guard} returns it; every method is unary
    * @param tracer measures the calls
    */
   @SuppressWarnings("unchecked") // A guarded method takes its requests unparsed.
@@ -63,7 +65,7 @@ public final class DirectMethods {
   @Nullable Method find(Http2Headers headers) {
     CharSequence path = headers.path();
     Method method = path == null ? null : byPath.get(AsciiString.of(path));
-    if (method == null || !POST.contentEquals(headers.method())) {
+    if (method == null || !POST.contentEquals(headers.method()) || headers.size() > MAX_FIELDS) {
       return null;
     }
     CharSequence type = headers.get(CONTENT_TYPE);
@@ -71,7 +73,12 @@ public final class DirectMethods {
     boolean isPlain =
         (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
             && (encoding == null || IDENTITY.contentEquals(encoding));
-    return isPlain ? method : null;
+    CharSequence timeout = headers.get(GrpcTimeout.HEADER);
+    boolean isValid =
+        timeout == null
+            || (timeout.length() <= GrpcTimeout.MAX_GRPC_LENGTH
+                && GrpcTimeout.toNanos(timeout).isPresent());
+    return isPlain && isValid ? method : null;
   }
 
   static Metadata metadataOf(Http2Headers headers) {

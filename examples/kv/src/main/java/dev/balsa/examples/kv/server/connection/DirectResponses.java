@@ -14,6 +14,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -98,6 +99,12 @@ final class DirectResponses {
     if (isScheduled.compareAndSet(false, true)) {
       connection.execute(sendTask);
     }
+  }
+
+  void cancel(int streamId) {
+    var unused =
+        http2.resetStream(context, streamId, Http2Error.CANCEL.code(), context.newPromise());
+    http2.flush(context);
   }
 
   private void send() {

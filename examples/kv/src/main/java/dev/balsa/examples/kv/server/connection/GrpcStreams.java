@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
@@ -16,16 +17,22 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC calls of one connection, seen from HTTP/2. gRPC buffers a whole message before an
  * interceptor learns of it, so requests are measured here, frame by frame, before gRPC gets them.
+ *
+ * <p>A stream that is not gRPC goes to the HTTP routes instead, as an {@link Http2Transport}.
  *
  * <p>The headers of a call that may become a {@link DirectCall} are held back. If its whole request
  * does not follow in one frame of the same read, gRPC gets them after all.
@@ -43,6 +50,8 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   /** Held headers are charged to no account, so there are few, and none outlasts its read. */
   private static final int MAX_HELD_HEADERS = 128;
 
+  private static final Pattern GRPC_PATH = Pattern.compile("/\\w++\\.[\\w.]++/\\w++");
+
   private record Held(
       ChannelHandlerContext context, DirectMethods.Method method, Http2Headers headers) {}
 
@@ -51,6 +60,10 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   private final IntObjectMap<MeteredCall<?, ?>> calls = new IntObjectHashMap<>();
   private final IntObjectMap<Held> held = new IntObjectHashMap<>();
   private final IntObjectMap<DirectCall> directCalls = new IntObjectHashMap<>();
+  private final IntObjectMap<Http2Transport> httpStreams = new IntObjectHashMap<>();
+  private final Function<HttpTransport, HttpTransport.Receiver> http;
+  private final boolean servesGrpc;
+  private final boolean servesHttp;
   private final DirectMethods directMethods;
   private final Attributes attributes;
   private @Nullable DirectResponses responses;
@@ -61,9 +74,14 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       ClientConnection connection,
       Http2ConnectionHandler http2,
       DirectMethods directMethods,
+      Function<HttpTransport, HttpTransport.Receiver> http,
+      Set<ProtocolSwitch.Protocol> served,
       Attributes attributes) {
     super(http2.decoder().frameListener());
     this.directMethods = directMethods;
+    this.http = http;
+    servesGrpc = served.contains(ProtocolSwitch.Protocol.GRPC);
+    servesHttp = served.contains(ProtocolSwitch.Protocol.HTTP);
     this.attributes = attributes.toBuilder().set(CallTransport.KEY, this).build();
     this.connection = connection;
     this.http2 = http2;
@@ -78,8 +96,11 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       ClientConnection connection,
       Http2ConnectionHandler http2,
       DirectMethods directMethods,
+      Function<HttpTransport, HttpTransport.Receiver> http,
+      Set<ProtocolSwitch.Protocol> served,
       Attributes attributes) {
-    GrpcStreams streams = new GrpcStreams(connection, http2, directMethods, attributes);
+    GrpcStreams streams =
+        new GrpcStreams(connection, http2, directMethods, http, served, attributes);
     http2.decoder().frameListener(streams);
     http2
         .connection()
@@ -109,7 +130,13 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     MeteredCall<?, ?> call = calls.remove(streamId);
     if (call != null) {
       call.onStreamClosed();
-      connection.setBusy(!calls.isEmpty());
+    }
+    Http2Transport request = httpStreams.remove(streamId);
+    if (request != null) {
+      request.onStreamClosed();
+    }
+    if (call != null || request != null) {
+      connection.setBusy(!calls.isEmpty() || !httpStreams.isEmpty());
     }
     DirectCall direct = directCalls.remove(streamId);
     if (direct != null) {
@@ -130,17 +157,48 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       int padding,
       boolean endOfStream)
       throws Http2Exception {
-    if (calls.containsKey(streamId) || held.containsKey(streamId)) {
-      // gRPC clients send no trailers, and gRPC would start a second call on the same stream.
-      throw Http2Exception.streamError(streamId, Http2Error.PROTOCOL_ERROR, "unexpected trailers");
-    }
-    // A second HEADERS frame always ends the stream, so these headers open it.
+    // FrameFilter lets no trailers through, so these headers open the stream.
     DirectMethods.Method method = endOfStream ? null : directMethods.find(headers);
-    if (method != null && held.size() < MAX_HELD_HEADERS) {
+    if (method == null && servesHttp && !isGrpc(headers)) {
+      startHttp(context, streamId, headers, endOfStream);
+    } else if (!servesGrpc) {
+      connection.connections.warn(
+          "refused a call from "
+              + context.channel().remoteAddress()
+              + ", which uses the wrong port: --listen-client-http-urls separates HTTP from gRPC");
+      refuse(context, streamId);
+    } else if (method != null && held.size() < MAX_HELD_HEADERS) {
       held.put(streamId, new Held(context, method, headers));
     } else {
       startInGrpc(context, streamId, headers, endOfStream);
     }
+  }
+
+  /**
+   * A method's path with another content type counts too, because gRPC's error says what is wrong.
+   */
+  private static boolean isGrpc(Http2Headers headers) {
+    CharSequence type = headers.get(HttpHeaderNames.CONTENT_TYPE);
+    return (type != null && AsciiString.of(type).startsWith(DirectMethods.GRPC))
+        || (headers.path() != null && GRPC_PATH.matcher(headers.path()).matches());
+  }
+
+  private void startHttp(
+      ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream) {
+    if (!connection.requests.tryCharge(Http2Transport.STREAM_BYTES)) {
+      refuse(context, streamId);
+      return;
+    }
+    Http2Transport request = new Http2Transport(connection, http2, context, streamId, http);
+    httpStreams.put(streamId, request);
+    connection.setBusy(true);
+    request.onHeaders(headers, endOfStream);
+  }
+
+  private void refuse(ChannelHandlerContext context, int streamId) {
+    var unused =
+        http2.resetStream(
+            context, streamId, Http2Error.REFUSED_STREAM.code(), context.newPromise());
   }
 
   @Override
@@ -208,6 +266,10 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     if (waiting != null) {
       startInGrpc(context, streamId, waiting.headers, false);
     }
+    Http2Transport request = httpStreams.get(streamId);
+    if (request != null) {
+      return request.onData(data, endOfStream) + padding;
+    }
     MeteredCall<?, ?> call = calls.get(streamId);
     if (call == null || !call.admitFrame(data)) {
       // Discarded, and returned to the flow-control window at once.
@@ -236,7 +298,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
         new DirectCall(responses(waiting.context), streamId, waiting.method, headers);
     directCalls.put(streamId, direct);
     openingStream = streamId;
-    direct.start();
+    direct.start(waiting.headers.get(GrpcTimeout.HEADER));
     MeteredCall<?, ?> call = calls.get(streamId);
     if (call != null && call.admitFrame(data)) {
       byte[] message = new byte[data.readableBytes() - DirectResponses.PREFIX_BYTES];
@@ -272,11 +334,13 @@ final class GrpcStreams extends Http2FrameListenerDecorator
 
   @Override
   public boolean isTransferring() {
-    return calls.values().stream().anyMatch(MeteredCall::isTransferring);
+    return calls.values().stream().anyMatch(MeteredCall::isTransferring)
+        || httpStreams.values().stream().anyMatch(request -> request.receiver.isTransferring());
   }
 
   @Override
   public void wake() {
     List.copyOf(calls.values()).forEach(MeteredCall::wake);
+    List.copyOf(httpStreams.values()).forEach(request -> request.receiver.wake());
   }
 }

@@ -13,6 +13,7 @@ import dev.balsa.examples.kv.server.memory.ResponseSize;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Deadline;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -401,9 +402,16 @@ public final class MeteredCall<Q, A> extends ServerCall<Q, A> implements CallBud
   }
 
   private final class Events extends Listener<InputStream> {
+    private final @Nullable Deadline deadline = Context.current().getDeadline();
+
+    /** gRPC cancels an expired call by a timer, which a request may overtake. */
+    private boolean isOver() {
+      return isClosed || (deadline != null && deadline.isExpired());
+    }
+
     @Override
     public void onMessage(InputStream stream) {
-      if (isClosed) {
+      if (isOver()) {
         return;
       }
       Q request;
@@ -422,7 +430,7 @@ public final class MeteredCall<Q, A> extends ServerCall<Q, A> implements CallBud
 
     @Override
     public void onHalfClose() {
-      if (!isClosed) {
+      if (!isOver()) {
         isHalfClosed = true;
         service.onHalfClose();
       }

@@ -15,7 +15,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.ByteToMessageDecoder;
-import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
@@ -27,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets gRPC and HTTP/1.1 share the client port, as etcd does: the first three bytes of a connection
- * tell which it is.
+ * Lets HTTP/2 and HTTP/1.1 share the client port, as etcd does: the first three bytes of a
+ * connection tell which it is.
  */
 public final class ProtocolSwitch implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger log = LoggerFactory.getLogger(ProtocolSwitch.class);
@@ -43,7 +42,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
   private final Function<ByteBufAllocator, ChannelHandler> tls;
   private final Set<Protocol> served;
   private final ClientConnections.Port port;
-  private final Function<ClientConnection, ChannelHandler> http;
+  private final Function<HttpTransport, HttpTransport.Receiver> http;
   private final DirectMethods direct;
   private final LogThrottle garbage = new LogThrottle();
 
@@ -57,13 +56,13 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
    * Makes a switch.
    *
    * @param tls for what comes before either; null without TLS
-   * @param http makes the handler of HTTP/1.1 requests for one connection
+   * @param http makes the handler of HTTP requests for one HTTP/1 connection or HTTP/2 stream
    * @param direct the methods whose calls may bypass gRPC's server
    */
   public ProtocolSwitch(
       SslContext tls,
       ClientConnections.Port port,
-      Function<ClientConnection, ChannelHandler> http,
+      Function<HttpTransport, HttpTransport.Receiver> http,
       DirectMethods direct) {
     this(tls == null ? null : tls::newHandler, Set.of(Protocol.values()), port, http, direct);
   }
@@ -72,7 +71,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
       Function<ByteBufAllocator, ChannelHandler> tls,
       Set<Protocol> served,
       ClientConnections.Port port,
-      Function<ClientConnection, ChannelHandler> http,
+      Function<HttpTransport, HttpTransport.Receiver> http,
       DirectMethods direct) {
     this.direct = direct;
     this.served = served;
@@ -157,8 +156,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
         return;
       }
       int signature = in.getUnsignedMedium(in.readerIndex());
-      Protocol spoken = signature == HTTP_2 ? Protocol.GRPC : Protocol.HTTP;
-      if (!served.contains(spoken)) {
+      if (signature != HTTP_2 && !served.contains(Protocol.HTTP)) {
         in.skipBytes(in.readableBytes());
         logGarbage(
             context, "uses the wrong port: --listen-client-http-urls separates HTTP/1.1 from gRPC");
@@ -166,14 +164,14 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
       } else if (signature == HTTP_2) {
         context.pipeline().addAfter(context.name(), null, plaintext.newHandler(grpc));
         context.fireUserEventTriggered(withAttributes(context));
+        context.pipeline().addAfter(context.name(), null, new FrameFilter(connection, grpc));
         // What was read so far goes on to the next handler.
         context.pipeline().remove(this);
       } else if (isHttpMethod(signature)) {
         context
             .pipeline()
-            .addAfter(context.name(), "http", http.apply(connection))
+            .addAfter(context.name(), "http", new Http1Transport(connection, http))
             .addLast(new IgnoreHandshakeTimeout())
-            .addAfter(context.name(), null, new HttpServerCodec())
             .remove(this);
       } else {
         in.skipBytes(in.readableBytes());
@@ -207,7 +205,7 @@ public final class ProtocolSwitch implements InternalProtocolNegotiator.Protocol
         attributes.set(Grpc.TRANSPORT_ATTR_SSL_SESSION, secured.engine().getSession());
       }
       return InternalProtocolNegotiationEvent.withAttributes(
-          event, GrpcStreams.install(connection, grpc, direct, attributes.build()));
+          event, GrpcStreams.install(connection, grpc, direct, http, served, attributes.build()));
     }
 
     private boolean isHttpMethod(int signature) {

@@ -2,11 +2,12 @@
 package dev.balsa.examples.kv.server.http;
 
 import dev.balsa.examples.kv.server.connection.ClientConnection;
+import dev.balsa.examples.kv.server.connection.HttpTransport;
 import dev.balsa.examples.kv.server.memory.OutboundMeter;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
@@ -15,6 +16,7 @@ import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
@@ -59,25 +61,26 @@ final class Exchange {
     boolean isTransferring();
   }
 
-  final ChannelHandlerContext channel;
+  final Channel channel;
   final ClientConnection connection;
   final HttpRequest request;
   final HttpHeaders responseHeaders = new DefaultHttpHeaders();
 
+  private final HttpTransport transport;
+  private final long headBytes;
   private final Runnable resume;
+  private @Nullable Runnable leaveInbox;
   private @Nullable Handler handler;
   private boolean isBodyOver;
   private boolean hasBegun;
   private boolean isAnswered;
   private boolean keepsAlive;
 
-  Exchange(
-      ChannelHandlerContext channel,
-      ClientConnection connection,
-      HttpRequest request,
-      Runnable resume) {
-    this.channel = channel;
-    this.connection = connection;
+  Exchange(HttpTransport transport, HttpRequest request, long headBytes, Runnable resume) {
+    this.transport = transport;
+    this.headBytes = headBytes;
+    connection = transport.connection();
+    channel = connection.channel();
     this.request = request;
     this.resume = resume;
     keepsAlive = request.decoderResult().isSuccess() && HttpUtil.isKeepAlive(request);
@@ -89,6 +92,23 @@ final class Exchange {
     return tls == null ? null : tls.engine().getSession();
   }
 
+  /**
+   * Admits a request that other threads work on until {@link #respond}, or else refuses it. The
+   * charge outlasts the stream, or an HTTP/2 client could pile up work by sending and cancelling.
+   */
+  boolean tryAdmit() {
+    leaveInbox = connection.tryEnterInbox(headBytes);
+    if (leaveInbox == null) {
+      respondOverloaded();
+      return false;
+    }
+    return true;
+  }
+
+  void respondOverloaded() {
+    respond(HttpResponseStatus.SERVICE_UNAVAILABLE, TEXT, "too many requests\n");
+  }
+
   void readBody(Handler reader) {
     handler = reader;
   }
@@ -97,7 +117,7 @@ final class Exchange {
   void continueIfExpected() {
     if (HttpUtil.is100ContinueExpected(request)) {
       var unused =
-          channel.writeAndFlush(
+          transport.send(
               new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
     }
   }
@@ -131,6 +151,8 @@ final class Exchange {
   }
 
   void abandon() {
+    // The head is charged no longer, but a service may keep this exchange until it has an outcome.
+    request.setUri("/").headers().clear();
     if (handler != null) {
       handler.onDisconnect();
     }
@@ -173,15 +195,23 @@ final class Exchange {
 
   /** Sends a whole response, if there is memory for it. */
   void respond(HttpResponseStatus status, String type, byte[] body) {
+    if (leaveInbox != null) {
+      leaveInbox.run();
+      leaveInbox = null;
+    }
     int length = body.length;
     if (length <= OutboundMeter.SMALL_MESSAGE_BYTES) {
       connection.responses.charge(length);
     } else if (!connection.responses.tryCharge(length)) {
-      respond(HttpResponseStatus.SERVICE_UNAVAILABLE, TEXT, "too many requests\n");
+      respondOverloaded();
       return;
     }
     begin(status, type, length);
-    write(Unpooled.wrappedBuffer(body), true, () -> connection.responses.release(length));
+    boolean hasBody = !request.method().equals(HttpMethod.HEAD);
+    write(
+        hasBody ? Unpooled.wrappedBuffer(body) : Unpooled.EMPTY_BUFFER,
+        true,
+        () -> connection.responses.release(length));
   }
 
   /**
@@ -209,18 +239,18 @@ final class Exchange {
       keepsAlive = false;
     }
     HttpUtil.setKeepAlive(head, keepsAlive);
-    var unused = channel.write(head);
+    var unused = transport.send(head);
   }
 
   /** Sends a piece of the body. Runs {@code done} when the socket has taken it, or is closed. */
   void write(ByteBuf bytes, boolean isLast, Runnable done) {
-    channel
-        .writeAndFlush(isLast ? new DefaultLastHttpContent(bytes) : new DefaultHttpContent(bytes))
+    transport
+        .send(isLast ? new DefaultLastHttpContent(bytes) : new DefaultHttpContent(bytes))
         .addListener(
             written -> {
               done.run();
               if (!written.isSuccess()) {
-                var unused = channel.close();
+                transport.close();
               } else if (isLast) {
                 isAnswered = true;
                 handler = null;

@@ -95,7 +95,7 @@ public final class Gateway {
   final GrpcMetrics metrics;
   final int maxMessageBytes;
 
-  // Guarded by this. A connection has one call at a time, which bounds those that wait.
+  // Guarded by this. Those that wait are charged to their connections, which bounds them.
   private final Set<GatewayCall<?>> waiting = new LinkedHashSet<>();
   private long freeSlots;
 

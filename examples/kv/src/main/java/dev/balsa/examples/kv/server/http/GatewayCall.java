@@ -4,9 +4,11 @@ package dev.balsa.examples.kv.server.http;
 import dev.balsa.examples.kv.proto.WatchGrpc;
 import dev.balsa.examples.kv.server.connection.CallTransport;
 import dev.balsa.examples.kv.server.connection.ClientConnection;
+import dev.balsa.examples.kv.server.connection.GrpcTimeout;
 import dev.balsa.examples.kv.server.connection.MeteredCall;
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Drainable;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -23,11 +25,10 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +46,10 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
     implements Exchange.Handler, CallTransport {
   private static final Logger log = LoggerFactory.getLogger(GatewayCall.class);
 
-  /** The HTTP headers that are passed on, and their names as metadata. */
+  /**
+   * The HTTP headers that are passed on, and their names as metadata. Http2Transport must list them
+   * too.
+   */
   private static final Map<String, String> METADATA =
       Map.of(
           "authorization", "authorization",
@@ -53,21 +57,8 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
           "grpc-metadata-token", "token",
           "grpc-metadata-hasleader", "hasleader");
 
-  private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([numSMH])");
-  private static final Map<String, TimeUnit> TIMEOUT_UNITS =
-      Map.of(
-          "n",
-          TimeUnit.NANOSECONDS,
-          "u",
-          TimeUnit.MICROSECONDS,
-          "m",
-          TimeUnit.MILLISECONDS,
-          "S",
-          TimeUnit.SECONDS,
-          "M",
-          TimeUnit.MINUTES,
-          "H",
-          TimeUnit.HOURS);
+  private static final Status EXPIRED =
+      Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
 
   private final Gateway gateway;
   private final Exchange exchange;
@@ -82,7 +73,8 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
 
   private @Nullable Listener<InputStream> service;
   private @Nullable MeteredCall<?, ?> metered;
-  private @Nullable Future<?> deadline;
+  private @Nullable Deadline deadline;
+  private @Nullable Future<?> expiry;
   private long demand;
   private boolean hasRequest;
   private boolean isBodyOver;
@@ -116,7 +108,7 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
     boolean hasSlot = gateway.tryEnter(this);
     guarded(
         () -> {
-          setDeadline(exchange.request.headers().get("grpc-timeout"));
+          setDeadline(exchange.request.headers().get(GrpcTimeout.HEADER));
           if (hasOneRequest) {
             requests.checkLength(HttpUtil.getContentLength(exchange.request, 0L));
           }
@@ -127,25 +119,22 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
   }
 
   private void setDeadline(@Nullable String header) throws StatusException {
-    if (header == null) {
+    if (header == null || header.isEmpty()) {
       return;
     }
-    Matcher timeout = TIMEOUT.matcher(header);
-    if (!timeout.matches()) {
+    OptionalLong timeout = GrpcTimeout.toNanos(header);
+    if (timeout.isEmpty()) {
       throw Status.INVALID_ARGUMENT
-          .withDescription(
-              "invalid grpc-timeout; give up to 8 digits and a unit, such as 5S or 100m")
+          .withDescription("invalid grpc-timeout; give an integer and a unit, such as 5S or 100m")
           .asException();
     }
-    Status exceeded = Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-    deadline =
-        exchange
-            .channel
-            .executor()
-            .schedule(
-                () -> abort(exceeded),
-                Long.parseLong(timeout.group(1)),
-                Objects.requireNonNull(TIMEOUT_UNITS.get(timeout.group(2))));
+    long nanos = timeout.getAsLong();
+    // To etcd's gateway, zero means no deadline.
+    if (nanos != 0) {
+      deadline = Deadline.after(nanos, TimeUnit.NANOSECONDS);
+      expiry =
+          exchange.channel.eventLoop().schedule(() -> abort(EXPIRED), nanos, TimeUnit.NANOSECONDS);
+    }
   }
 
   void onSlot() {
@@ -216,6 +205,10 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
   private void deliver() throws StatusException {
     if (service == null) {
       return;
+    }
+    // The timer runs only after the requests and tasks that the event loop already has.
+    if (deadline != null && deadline.isExpired()) {
+      throw EXPIRED.asException();
     }
     if (demand > 0 && requests.isComplete()) {
       demand--;
@@ -313,8 +306,8 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
       return;
     }
     isFinished = true;
-    if (deadline != null) {
-      deadline.cancel(false);
+    if (expiry != null) {
+      expiry.cancel(false);
     }
     gateway.leave(this);
     measured.streamClosed(Objects.requireNonNull(outcome));

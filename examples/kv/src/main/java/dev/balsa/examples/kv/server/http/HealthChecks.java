@@ -165,6 +165,9 @@ final class HealthChecks {
       problem.accept(withoutLeader);
       return;
     }
+    if (!exchange.tryAdmit()) {
+      return;
+    }
     context
         .requests()
         .awaitFresh(

@@ -3,33 +3,30 @@ package dev.balsa.examples.kv.server.http;
 
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.server.connection.ClientConnection;
+import dev.balsa.examples.kv.server.connection.HttpTransport;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.util.ReferenceCountUtil;
 import java.util.ArrayDeque;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one HTTP/1 connection. They are served one at a time, in order; what arrives
- * early waits here, charged to the connection, and stops the socket from being read.
+ * The requests of one {@link HttpTransport}. They are served one at a time, in order; what arrives
+ * early waits here, charged to the connection, and pauses the transport.
  *
  * <p><b>Threads.</b> The connection's event loop.
  */
 @NullMarked
-final class HttpRequests extends ChannelDuplexHandler implements ClientConnection.Protocol {
+final class HttpRequests implements HttpTransport.Receiver {
   private static final int MAX_WAITING_PARTS = 4_096;
 
   /** The objects of one waiting part, or of one of its headers. */
@@ -42,6 +39,7 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
   private record Part(HttpObject content, long bytes) {}
 
   private final HttpRoutes routes;
+  private final HttpTransport transport;
   private final ClientConnection connection;
   private final ArrayDeque<Part> waiting = new ArrayDeque<>();
   private long waitingBytes;
@@ -54,25 +52,17 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
   /** Whether the connection ends after the current response. */
   private boolean isEnding;
 
-  HttpRequests(HttpRoutes routes, ClientConnection connection) {
+  HttpRequests(HttpRoutes routes, HttpTransport transport) {
     this.routes = routes;
-    this.connection = connection;
+    this.transport = transport;
+    connection = transport.connection();
   }
 
   @Override
-  public void handlerAdded(ChannelHandlerContext channel) {
-    connection.speak(this);
-  }
-
-  @Override
-  public void channelRead(ChannelHandlerContext channel, Object message) {
-    try {
-      if (cutOff == null && channel.channel().isActive() && message instanceof HttpObject part) {
-        add(part);
-        advance(channel);
-      }
-    } finally {
-      ReferenceCountUtil.release(message);
+  public void receive(HttpObject part) {
+    if (cutOff == null && transport.isOpen()) {
+      add(part);
+      advance();
     }
   }
 
@@ -109,19 +99,19 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
         : new DefaultHttpContent(copy);
   }
 
-  private void advance(ChannelHandlerContext channel) {
-    while (channel.channel().isActive()) {
+  private void advance() {
+    while (transport.isOpen()) {
       Exchange exchange = current;
       if (exchange == null) {
         if (waiting.isEmpty()) {
           if (cutOff != null) {
-            var unused = channel.close();
+            transport.close();
           }
           break;
         }
-        begin(channel);
+        begin();
       } else if (exchange.isAnswered() && (isEnding || exchange.mustClose())) {
-        var unused = channel.close();
+        transport.close();
         return;
       } else if (!exchange.isBodyOver()) {
         if (!feed(exchange)) {
@@ -133,17 +123,17 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
         break;
       }
     }
-    connection.setPaused(shouldPause());
+    transport.setPaused(shouldPause());
   }
 
-  private void begin(ChannelHandlerContext channel) {
+  private void begin() {
     Part head = waiting.remove();
     waitingBytes -= head.bytes;
     currentBytes = head.bytes;
     // Not by a call: a thousand requests in one read would nest as deep.
-    Runnable resume = () -> connection.execute(() -> advance(channel));
-    current = new Exchange(channel, connection, (HttpRequest) head.content, resume);
-    connection.setBusy(true);
+    Runnable resume = () -> connection.execute(this::advance);
+    current = new Exchange(transport, (HttpRequest) head.content, head.bytes, resume);
+    transport.setBusy(true);
     routes.serve(current);
   }
 
@@ -178,7 +168,7 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
     connection.requests.release(currentBytes);
     currentBytes = 0;
     current = null;
-    connection.setBusy(false);
+    transport.setBusy(false);
   }
 
   @Override
@@ -193,19 +183,17 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
     }
   }
 
-  /** The server shuts down. A request in flight is still answered, unless it may last. */
   @Override
-  public void close(ChannelHandlerContext channel, ChannelPromise promise) {
+  public void shutDown() {
     if (current == null || current.isAnswered() || current.isLasting()) {
-      var unused = channel.close(promise);
+      transport.close();
     } else {
       isEnding = true;
-      channel.channel().closeFuture().addListener(closed -> promise.trySuccess());
     }
   }
 
   @Override
-  public void channelInactive(ChannelHandlerContext channel) {
+  public void onClosed() {
     if (current != null) {
       current.abandon();
       endCurrent();
@@ -213,11 +201,5 @@ final class HttpRequests extends ChannelDuplexHandler implements ClientConnectio
     waiting.clear();
     connection.requests.release(waitingBytes);
     waitingBytes = 0;
-    channel.fireChannelInactive();
-  }
-
-  @Override
-  public void exceptionCaught(ChannelHandlerContext channel, Throwable cause) {
-    var unused = channel.close();
   }
 }

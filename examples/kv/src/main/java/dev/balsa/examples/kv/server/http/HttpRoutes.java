@@ -3,23 +3,26 @@ package dev.balsa.examples.kv.server.http;
 
 import com.google.gson.JsonObject;
 import dev.balsa.examples.kv.server.connection.ClientConnection;
+import dev.balsa.examples.kv.server.connection.HttpTransport;
 import dev.balsa.examples.kv.server.grpc.MaintenanceService;
 import dev.balsa.examples.kv.server.request.ServiceContext;
 import dev.balsa.examples.kv.settings.HttpOptions;
-import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one port serves over HTTP/1: health checks, version and metrics, and on the client port the
+ * What one port serves over HTTP: health checks, version and metrics, and on the client port the
  * JSON gateway.
  *
  * <p><b>Threads.</b> Safe for use by any event loop.
@@ -33,6 +36,9 @@ public final class HttpRoutes {
   private final HealthChecks health;
   private final @Nullable HttpOptions options;
   private final @Nullable Gateway gateway;
+
+  /** Requests that wait for the next collection of metrics. Guarded by this. */
+  private final List<Exchange> scrapes = new ArrayList<>();
 
   private HttpRoutes(
       ServiceContext context,
@@ -55,12 +61,21 @@ public final class HttpRoutes {
     return new HttpRoutes(context, metrics, options, options.hasGateway() ? gateway : null);
   }
 
-  /** The handler of one connection, to follow an HTTP codec. */
-  public ChannelHandler newHandler(ClientConnection connection) {
-    return new HttpRequests(this, connection);
+  /** The handler of one HTTP/1 connection or HTTP/2 stream. */
+  public HttpTransport.Receiver newHandler(HttpTransport transport) {
+    return new HttpRequests(this, transport);
   }
 
   void serve(Exchange exchange) {
+    if (exchange.request.decoderResult().cause() instanceof TooLongHttpHeaderException) {
+      exchange.respond(
+          HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+          Exchange.TEXT,
+          "the headers exceed "
+              + ClientConnection.MAX_HEADER_BYTES
+              + " bytes; send fewer or shorter ones\n");
+      return;
+    }
     QueryStringDecoder uri = parse(exchange.request);
     if (uri == null) {
       exchange.respond(HttpResponseStatus.BAD_REQUEST, Exchange.TEXT, "400 Bad Request\n");
@@ -76,6 +91,8 @@ public final class HttpRoutes {
       if (hasMethod(exchange, HttpMethod.POST)) {
         gateway.serve(exchange, route);
       }
+    } else if (path.equals("/metrics") && exchange.request.method().equals(HttpMethod.HEAD)) {
+      respondMetrics(exchange);
     } else if (path.equals("/version") || path.equals("/metrics") || HealthChecks.has(path)) {
       if (hasMethod(exchange, HttpMethod.GET)) {
         switch (path) {
@@ -147,20 +164,37 @@ public final class HttpRoutes {
     exchange.respond(HttpResponseStatus.OK, Exchange.JSON, body.toString());
   }
 
-  /** Collecting them takes longer than an event loop should be held up. */
+  /**
+   * Collecting them takes longer than an event loop should be held up. Concurrent requests share
+   * one collection, so that the streams of one connection cannot fill the background queue.
+   */
   private void respondMetrics(Exchange exchange) {
-    try {
-      context
-          .background()
-          .execute(
-              () -> {
-                byte[] text = metrics.get();
-                exchange.connection.execute(
-                    () -> exchange.respond(HttpResponseStatus.OK, METRICS, text));
-              });
-    } catch (RejectedExecutionException e) {
-      exchange.respond(
-          HttpResponseStatus.SERVICE_UNAVAILABLE, Exchange.TEXT, "too many requests\n");
+    if (exchange.tryAdmit() && addScrape(exchange)) {
+      try {
+        context.background().execute(this::collectMetrics);
+      } catch (RejectedExecutionException e) {
+        takeScrapes().forEach(each -> each.connection.execute(each::respondOverloaded));
+      }
     }
+  }
+
+  private void collectMetrics() {
+    List<Exchange> waiting = takeScrapes();
+    byte[] text = metrics.get();
+    for (Exchange each : waiting) {
+      each.connection.execute(() -> each.respond(HttpResponseStatus.OK, METRICS, text));
+    }
+  }
+
+  /** Returns whether it is the first. */
+  private synchronized boolean addScrape(Exchange exchange) {
+    scrapes.add(exchange);
+    return scrapes.size() == 1;
+  }
+
+  private synchronized List<Exchange> takeScrapes() {
+    List<Exchange> taken = List.copyOf(scrapes);
+    scrapes.clear();
+    return taken;
   }
 }

@@ -59,6 +59,7 @@ import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.util.AsciiString;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
+import java.lang.management.ManagementFactory;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -139,6 +140,7 @@ class DirectCallTest {
             .bossEventLoopGroup(loop)
             .workerEventLoopGroup(loop)
             .directExecutor()
+            .maxInboundMetadataSize(ClientConnection.MAX_HEADER_BYTES)
             .withChildOption(ChannelOption.ALLOCATOR, new Allocator())
             .protocolNegotiator(new ProtocolSwitch(null, connections.clientPort, null, direct))
             .addStreamTracerFactory(tracers)
@@ -348,6 +350,55 @@ class DirectCallTest {
   }
 
   @Test
+  void waitingRequestIsDroppedAtItsDeadlineWhateverItsFraming() throws Exception {
+    for (int stream :
+        List.of(
+            client.whole("Put", PUT, "grpc-timeout", "50m"),
+            client.split("Put", PUT, "grpc-timeout", "50m"))) {
+      assertThat(client.await(stream).headers).containsEntry("reset", "8");
+    }
+    started.forEach(call -> call.request(1));
+    drainLoop();
+    assertThat(delivered).hasValue(0);
+  }
+
+  @Test
+  void framesOfUnopenedStreamsAreIgnoredWhereverReadsEnd() throws Exception {
+    int granted = client.soFar(0).grantedBytes;
+    for (int size = 1; size <= 20; size++) {
+      client.cancel(1_001);
+      client.grant(1_001, 1);
+      client.frame(DATA, END_STREAM, 1_001, new byte[3]);
+      int stream = client.whole("Put", PUT);
+      byte[] bytes = client.takeUnsent();
+      for (int at = 0; at < bytes.length; at += size) {
+        int length = Math.min(size, bytes.length - at);
+        channel
+            .pipeline()
+            .fireChannelRead(channel.alloc().directBuffer().writeBytes(bytes, at, length));
+      }
+      answer(nextCall(), SMALL);
+      assertAnswered(stream, SMALL);
+    }
+    assertThat(client.hasGoAway).isFalse();
+    assertThat(client.soFar(0).grantedBytes - granted).isEqualTo(20 * 3);
+  }
+
+  @Test
+  void trailersAreRefusedBeforeTheyAreExpanded() throws Exception {
+    var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long before = loop.submit(threads::getCurrentThreadAllocatedBytes).get();
+    int stream = client.open("Put");
+    client.headers(
+        stream,
+        new DefaultHttp2Headers().add("x".repeat(30_000) + "-bin", ",".repeat(5_000)),
+        END_STREAM);
+    assertThat(client.await(stream).headers).containsEntry("reset", "1");
+    assertThat(loop.submit(threads::getCurrentThreadAllocatedBytes).get() - before)
+        .isLessThan(30 << 20);
+  }
+
+  @Test
   void largeResponseIsReleasedIfItsStreamIsResetBeforeItIsSent() throws Exception {
     int stream = client.whole("Put", PUT);
     ServerCall<Object, Object> call = nextCall();
@@ -500,6 +551,11 @@ class DirectCallTest {
       assertSame(raw, "0", get, "hasleader", "true", "grpc-timeout", "1M");
       assertSame(raw, "0", prefixed(rangeRequest("k", "m").build()));
       assertSame(raw, "0", gzipped(get), "grpc-encoding", "gzip");
+      assertSame(raw, "0", get, "baggage", "x".repeat(60_000));
+      assertSame(raw, null, get, "baggage", "x".repeat(66_000));
+      for (String timeout : List.of("1n", "0S", "-1S", "5", "5s", "123456789S")) {
+        assertSame(raw, null, get, "grpc-timeout", timeout);
+      }
       assertSame(raw, "3", prefixed(rangeRequest("", "").build()));
       assertSame(raw, "11", prefixed(rangeRequest("k", "").setRevision(99).build()));
       assertSame(raw, "12", get, "grpc-encoding", "unknown");
@@ -510,6 +566,8 @@ class DirectCallTest {
       assertSame(raw, "3", get);
       assertSame(raw, "0", get, "token", token);
       assertSame(raw, "0", get, "authorization", token);
+      assertSame(raw, "0", get, "authorization", "Bearer " + token);
+      assertSame(raw, "16", get, "authorization", "Bearer wrong");
       assertSame(raw, "0", get, "token", "wrong", "token", token);
       assertSame(raw, "16", get, "token", token, "token", "wrong");
     }

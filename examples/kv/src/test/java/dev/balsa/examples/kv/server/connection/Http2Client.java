@@ -33,6 +33,7 @@ final class Http2Client implements AutoCloseable {
     final Map<String, String> headers = new TreeMap<>();
     final ByteArrayOutputStream body = new ByteArrayOutputStream();
     boolean isEnded;
+    int grantedBytes;
 
     String status() {
       return headers.get("grpc-status");
@@ -90,11 +91,41 @@ final class Http2Client implements AutoCloseable {
     if (!headers.contains("content-type")) {
       headers.add("content-type", "application/grpc");
     }
+    return open(headers, 0);
+  }
+
+  private int open(Http2Headers headers, int flags) throws Http2Exception {
     lastStream += 2;
-    ByteBuf block = Unpooled.buffer();
-    encoder.encodeHeaders(lastStream, headers, block);
-    frame(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, lastStream, ByteBufUtil.getBytes(block));
+    headers(lastStream, headers, flags);
     return lastStream;
+  }
+
+  void headers(int stream, Http2Headers headers, int flags) throws Http2Exception {
+    ByteBuf block = Unpooled.buffer();
+    encoder.encodeHeaders(stream, headers, block);
+    for (boolean isFirst = true; block.isReadable(); isFirst = false) {
+      byte[] piece = ByteBufUtil.getBytes(block.readSlice(Math.min(block.readableBytes(), 16_384)));
+      int end = block.isReadable() ? 0 : Http2Flags.END_HEADERS;
+      frame(
+          isFirst ? Http2FrameTypes.HEADERS : Http2FrameTypes.CONTINUATION,
+          isFirst ? flags | end : end,
+          stream,
+          piece);
+    }
+  }
+
+  /** Opens a stream that is not gRPC. Only a POST leaves it open for a body. */
+  int http(String method, String path, String... more) throws Http2Exception {
+    Http2Headers headers =
+        new DefaultHttp2Headers(false)
+            .method(method)
+            .scheme("http")
+            .authority("localhost")
+            .path(path);
+    for (int i = 0; i < more.length; i += 2) {
+      headers.set(more[i], more[i + 1]);
+    }
+    return open(headers, method.equals("POST") ? 0 : Http2Flags.END_STREAM);
   }
 
   /** Sends a request in one DATA frame. */
@@ -122,6 +153,13 @@ final class Http2Client implements AutoCloseable {
 
   void cancel(int stream) {
     frame(Http2FrameTypes.RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8});
+  }
+
+  /** Takes what would be written next. */
+  byte[] takeUnsent() {
+    byte[] bytes = out.toByteArray();
+    out.reset();
+    return bytes;
   }
 
   void flush() throws IOException {
@@ -179,6 +217,8 @@ final class Http2Client implements AutoCloseable {
             flush();
           }
         }
+        case Http2FrameTypes.WINDOW_UPDATE ->
+            response.grantedBytes += ByteBuffer.wrap(payload).getInt();
         case Http2FrameTypes.GO_AWAY -> hasGoAway = true;
         default -> {}
       }
