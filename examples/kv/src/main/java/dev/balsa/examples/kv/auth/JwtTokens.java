@@ -38,12 +38,23 @@ public final class JwtTokens {
 
   private static final int MAX_CACHED = 4_096;
 
+  /** More auth changes than a member plausibly lags by. */
+  private static final long MAX_REVISION_LAG = 100_000;
+
   /**
    * What a token with a valid signature says. Times are in seconds of the epoch, both inclusive.
    *
    * @param revision that of the {@link Accounts} when the token was issued
    */
   public record Claims(String user, long revision, long notBefore, long expires) {
+    /**
+     * Whether a member at this auth revision should catch up first. An outside issuer's huge
+     * revision is never reached, so each of its calls would wait for a quorum.
+     */
+    public boolean isAheadOf(long applied) {
+      return revision > applied && revision - applied <= MAX_REVISION_LAG;
+    }
+
     /** Whether the token is valid at this time. */
     public boolean isValidAt(long millis) {
       return notBefore <= millis / 1_000 && millis / 1_000 <= expires;

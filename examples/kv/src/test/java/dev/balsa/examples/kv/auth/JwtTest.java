@@ -122,6 +122,12 @@ class JwtTest {
     assertThat(tokens.verify(token + "AAAA")).isNull();
   }
 
+  @ParameterizedTest
+  @CsvSource({"7, false", "8, true", "100007, true", "999999, false", "9223372036854775807, false"})
+  void onlyAReachableRevisionIsWaitedFor(long revision, boolean waits) {
+    assertThat(new JwtTokens.Claims("u", revision, 0, 0).isAheadOf(7)).isEqualTo(waits);
+  }
+
   @Test
   void aTokenCannotChooseItsAlgorithm() throws Exception {
     keys("a", "RSA", 2048);

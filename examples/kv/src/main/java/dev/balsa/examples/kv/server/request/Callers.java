@@ -150,7 +150,7 @@ public final class Callers {
       return Tokens.isAhead(shown.token, accounts.get());
     }
     JwtTokens.Claims claims = jwt.verify(shown.token);
-    return claims != null && claims.revision() > accounts.get().revision();
+    return claims != null && claims.isAheadOf(accounts.get().revision());
   }
 
   /** The common name in the client's certificate; null if there is none. */
