@@ -218,6 +218,7 @@ class GatewayTest {
     assertThat(http.send(KEY).response().status()).isEqualTo(200);
 
     assertThat(http.send("HEAD /metrics HTTP/1.1\r\n\r\n").head().status()).isEqualTo(200);
+    call("kv/range?trace=" + "x".repeat(9_000), KEY);
     call("kv/range", KEY, "Baggage: " + "x".repeat(60_000));
     assertThat(connect().send("GET / HTTP/1.1\r\nA: " + "x".repeat(65_535)).response().body())
         .contains("the headers exceed 65536 bytes");

@@ -115,7 +115,10 @@ public final class Http1Transport extends ChannelDuplexHandler implements HttpTr
     private long heldBytes;
 
     MeteredDecoder() {
-      super(new HttpDecoderConfig().setMaxHeaderSize(ClientConnection.MAX_HEADER_BYTES));
+      super(
+          new HttpDecoderConfig()
+              .setMaxInitialLineLength(ClientConnection.MAX_HEADER_BYTES)
+              .setMaxHeaderSize(ClientConnection.MAX_HEADER_BYTES));
     }
 
     @Override

@@ -116,6 +116,7 @@ class HttpOverHttp2Test {
     assertThat(expect(200, client.http("HEAD", "/metrics"))).isEmpty();
     assertThat(expect(200, post("kv/range", KEY, "expect", "100-continue"))).contains("dg==");
     assertThat(expect(200, post("lease/keepalive", "{}{}"))).hasLineCount(2);
+    expect(200, post("kv/range?trace=" + "x".repeat(9_000), KEY));
     expect(404, client.http("GET", "/favicon.ico"));
     expect(405, client.http("GET", "/v3/kv/put"));
     expect(400, client.http("GET", "/%zz"));
