@@ -80,11 +80,10 @@ final class DirectCall extends ServerCall<InputStream, Object> {
   /**
    * Passes the headers through admission control and the interceptors.
    *
-   * @param timeout a well-formed {@link GrpcTimeout}, or null for none
+   * @param nanos the timeout, or {@link GrpcTimeout#NONE}
    */
-  void start(@Nullable CharSequence timeout) {
-    if (timeout != null) {
-      long nanos = GrpcTimeout.toNanos(timeout).orElseThrow();
+  void start(long nanos) {
+    if (nanos != GrpcTimeout.NONE) {
       deadline = Deadline.after(nanos, TimeUnit.NANOSECONDS);
       expiry =
           owner

@@ -73,12 +73,7 @@ public final class DirectMethods {
     boolean isPlain =
         (GRPC.contentEquals(type) || GRPC_PROTO.contentEquals(type))
             && (encoding == null || IDENTITY.contentEquals(encoding));
-    CharSequence timeout = headers.get(GrpcTimeout.HEADER);
-    boolean isValid =
-        timeout == null
-            || (timeout.length() <= GrpcTimeout.MAX_GRPC_LENGTH
-                && GrpcTimeout.toNanos(timeout).isPresent());
-    return isPlain && isValid ? method : null;
+    return isPlain ? method : null;
   }
 
   static Metadata metadataOf(Http2Headers headers) {

@@ -101,6 +101,18 @@ final class DirectResponses {
     }
   }
 
+  /** Answers a call that was never started. Only during a read, at whose end Netty flushes. */
+  void reject(int streamId, Status status) {
+    Http2Headers headers = responseHeaders();
+    addStatus(headers, status);
+    var unused =
+        http2.encoder().writeHeaders(context, streamId, headers, 0, true, context.newPromise());
+  }
+
+  private static Http2Headers responseHeaders() {
+    return new DefaultHttp2Headers(false).status("200").add("content-type", "application/grpc");
+  }
+
   void cancel(int streamId) {
     var unused =
         http2.resetStream(context, streamId, Http2Error.CANCEL.code(), context.newPromise());
@@ -220,8 +232,7 @@ final class DirectResponses {
   @SuppressWarnings("FutureReturnValueIgnored") // The encoder resets the stream if a write fails.
   private void encode(DirectCall call) {
     Http2ConnectionEncoder encoder = http2.encoder();
-    Http2Headers headers =
-        new DefaultHttp2Headers(false).status("200").add("content-type", "application/grpc");
+    Http2Headers headers = responseHeaders();
     ByteBuf body = call.largeResponse;
     if (call.status.isOk() && call.smallResponse != null) {
       byte[] message = call.smallResponse;

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server.connection;
 
 import io.grpc.Attributes;
 import io.grpc.Metadata;
+import io.grpc.StatusException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -53,7 +54,10 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   private static final Pattern GRPC_PATH = Pattern.compile("/\\w++\\.[\\w.]++/\\w++");
 
   private record Held(
-      ChannelHandlerContext context, DirectMethods.Method method, Http2Headers headers) {}
+      ChannelHandlerContext context,
+      DirectMethods.Method method,
+      Http2Headers headers,
+      long timeoutNanos) {}
 
   private final ClientConnection connection;
   private final Http2ConnectionHandler http2;
@@ -167,8 +171,28 @@ final class GrpcStreams extends Http2FrameListenerDecorator
               + context.channel().remoteAddress()
               + ", which uses the wrong port: --listen-client-http-urls separates HTTP from gRPC");
       refuse(context, streamId);
-    } else if (method != null && held.size() < MAX_HELD_HEADERS) {
-      held.put(streamId, new Held(context, method, headers));
+    } else {
+      openCall(context, streamId, headers, method, endOfStream);
+    }
+  }
+
+  private void openCall(
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      DirectMethods.@Nullable Method method,
+      boolean endOfStream)
+      throws Http2Exception {
+    long timeoutNanos;
+    try {
+      timeoutNanos = GrpcTimeout.ofCall(headers);
+    } catch (StatusException e) {
+      responses(context).reject(streamId, e.getStatus());
+      countRefusal(context);
+      return;
+    }
+    if (method != null && held.size() < MAX_HELD_HEADERS) {
+      held.put(streamId, new Held(context, method, headers, timeoutNanos));
     } else {
       startInGrpc(context, streamId, headers, endOfStream);
     }
@@ -233,7 +257,13 @@ final class GrpcStreams extends Http2FrameListenerDecorator
         false,
         0,
         endOfStream);
-    if (!calls.containsKey(streamId) && ++refusedStreams == MAX_REFUSED_STREAMS) {
+    if (!calls.containsKey(streamId)) {
+      countRefusal(context);
+    }
+  }
+
+  private void countRefusal(ChannelHandlerContext context) throws Http2Exception {
+    if (++refusedStreams == MAX_REFUSED_STREAMS) {
       refusedStreams = 0;
       resetAnswered(context);
     }
@@ -298,7 +328,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
         new DirectCall(responses(waiting.context), streamId, waiting.method, headers);
     directCalls.put(streamId, direct);
     openingStream = streamId;
-    direct.start(waiting.headers.get(GrpcTimeout.HEADER));
+    direct.start(waiting.timeoutNanos);
     MeteredCall<?, ?> call = calls.get(streamId);
     if (call != null && call.admitFrame(data)) {
       byte[] message = new byte[data.readableBytes() - DirectResponses.PREFIX_BYTES];

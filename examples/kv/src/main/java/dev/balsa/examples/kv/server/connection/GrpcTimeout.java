@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.connection;
 
+import io.grpc.Status;
+import io.grpc.StatusException;
+import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -12,10 +16,44 @@ import org.jspecify.annotations.Nullable;
 public final class GrpcTimeout {
   public static final AsciiString HEADER = AsciiString.cached("grpc-timeout");
 
+  public static final Status EXPIRED =
+      Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
+
+  /** The timeout of a call that has none. */
+  static final long NONE = -1;
+
   /** gRPC refuses a longer value; etcd's gateway does not. */
-  static final int MAX_GRPC_LENGTH = 9;
+  private static final int MAX_GRPC_LENGTH = 9;
+
+  /** No call is answered this fast. Some clients send 1 ns for a deadline that has passed. */
+  private static final long EXPIRED_NANOS = 10_000;
 
   private GrpcTimeout() {}
+
+  /**
+   * The timeout of a gRPC call in nanoseconds, or {@link #NONE}. Of several, the last counts, as in
+   * gRPC's server.
+   *
+   * @throws StatusException if it is malformed or over, where that server would send no status
+   */
+  static long ofCall(Http2Headers headers) throws StatusException {
+    if (headers.get(HEADER) == null) {
+      return NONE;
+    }
+    List<CharSequence> values = headers.getAll(HEADER);
+    CharSequence value = values.get(values.size() - 1);
+    OptionalLong nanos = value.length() > MAX_GRPC_LENGTH ? OptionalLong.empty() : toNanos(value);
+    if (nanos.isEmpty()) {
+      throw Status.INTERNAL
+          .withDescription(
+              "malformed grpc-timeout: give up to 8 digits and a unit, such as 5S or 100m")
+          .asException();
+    }
+    if (nanos.getAsLong() <= EXPIRED_NANOS) {
+      throw EXPIRED.asException();
+    }
+    return nanos.getAsLong();
+  }
 
   /** Empty if the value is malformed. */
   public static OptionalLong toNanos(CharSequence value) {

@@ -57,9 +57,6 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
           "grpc-metadata-token", "token",
           "grpc-metadata-hasleader", "hasleader");
 
-  private static final Status EXPIRED =
-      Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
-
   private final Gateway gateway;
   private final Exchange exchange;
   private final ServerMethodDefinition<InputStream, A> method;
@@ -133,7 +130,10 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
     if (nanos != 0) {
       deadline = Deadline.after(nanos, TimeUnit.NANOSECONDS);
       expiry =
-          exchange.channel.eventLoop().schedule(() -> abort(EXPIRED), nanos, TimeUnit.NANOSECONDS);
+          exchange
+              .channel
+              .eventLoop()
+              .schedule(() -> abort(GrpcTimeout.EXPIRED), nanos, TimeUnit.NANOSECONDS);
     }
   }
 
@@ -208,7 +208,7 @@ final class GatewayCall<A> extends ServerCall<InputStream, A>
     }
     // The timer runs only after the requests and tasks that the event loop already has.
     if (deadline != null && deadline.isExpired()) {
-      throw EXPIRED.asException();
+      throw GrpcTimeout.EXPIRED.asException();
     }
     if (demand > 0 && requests.isComplete()) {
       demand--;

@@ -363,6 +363,18 @@ class DirectCallTest {
   }
 
   @Test
+  void expiredCallsCannotBeKeptOpen() throws Exception {
+    int last = 0;
+    for (int i = 0; i < 1_100; i++) {
+      last = client.open("Put", "grpc-timeout", "1n");
+    }
+    assertThat(client.await(last).status()).isEqualTo("4");
+    roundTrip();
+    var http2 = channel.pipeline().get(GrpcHttp2ConnectionHandler.class).connection();
+    assertThat(loop.submit(http2::numActiveStreams).get()).isLessThan(100);
+  }
+
+  @Test
   void framesOfUnopenedStreamsAreIgnoredWhereverReadsEnd() throws Exception {
     int granted = client.soFar(0).grantedBytes;
     for (int size = 1; size <= 20; size++) {
@@ -553,9 +565,14 @@ class DirectCallTest {
       assertSame(raw, "0", gzipped(get), "grpc-encoding", "gzip");
       assertSame(raw, "0", get, "baggage", "x".repeat(60_000));
       assertSame(raw, null, get, "baggage", "x".repeat(66_000));
-      for (String timeout : List.of("1n", "0S", "-1S", "5", "5s", "123456789S")) {
-        assertSame(raw, null, get, "grpc-timeout", timeout);
+      for (String timeout : List.of("1n", "1u", "0S", "-1S")) {
+        assertSame(raw, "4", get, "grpc-timeout", timeout);
       }
+      for (String timeout : List.of("", "5", "5s", "123456789S")) {
+        assertSame(raw, "13", get, "grpc-timeout", timeout);
+      }
+      assertSame(raw, "0", get, "grpc-timeout", "1n", "grpc-timeout", "99999999H");
+      assertSame(raw, "4", get, "grpc-timeout", "1M", "grpc-timeout", "1n");
       assertSame(raw, "3", prefixed(rangeRequest("", "").build()));
       assertSame(raw, "11", prefixed(rangeRequest("k", "").setRevision(99).build()));
       assertSame(raw, "12", get, "grpc-encoding", "unknown");
