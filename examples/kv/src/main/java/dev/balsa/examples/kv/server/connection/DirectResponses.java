@@ -14,6 +14,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -98,6 +99,24 @@ final class DirectResponses {
     if (isScheduled.compareAndSet(false, true)) {
       connection.execute(sendTask);
     }
+  }
+
+  /** Answers a call that was never started. Only during a read, at whose end Netty flushes. */
+  void reject(int streamId, Status status) {
+    Http2Headers headers = responseHeaders();
+    addStatus(headers, status);
+    var unused =
+        http2.encoder().writeHeaders(context, streamId, headers, 0, true, context.newPromise());
+  }
+
+  private static Http2Headers responseHeaders() {
+    return new DefaultHttp2Headers(false).status("200").add("content-type", "application/grpc");
+  }
+
+  void cancel(int streamId) {
+    var unused =
+        http2.resetStream(context, streamId, Http2Error.CANCEL.code(), context.newPromise());
+    http2.flush(context);
   }
 
   private void send() {
@@ -213,8 +232,7 @@ final class DirectResponses {
   @SuppressWarnings("FutureReturnValueIgnored") // The encoder resets the stream if a write fails.
   private void encode(DirectCall call) {
     Http2ConnectionEncoder encoder = http2.encoder();
-    Http2Headers headers =
-        new DefaultHttp2Headers(false).status("200").add("content-type", "application/grpc");
+    Http2Headers headers = responseHeaders();
     ByteBuf body = call.largeResponse;
     if (call.status.isOk() && call.smallResponse != null) {
       byte[] message = call.smallResponse;

@@ -42,6 +42,8 @@ public final class Callers {
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
+  private static final String BEARER = "Bearer ";
+
   private static final Context.Key<Credentials> CREDENTIALS = Context.key("balsa-credentials");
 
   /** A time at which no token has expired. */
@@ -121,7 +123,7 @@ public final class Callers {
   public Context note(Context context, ServerCall<?, ?> call, Metadata headers) {
     String token = headers.containsKey(TOKEN) ? headers.get(TOKEN) : headers.get(AUTHORIZATION);
     if (token != null) {
-      Credentials shown = new Credentials(token, null);
+      Credentials shown = new Credentials(withoutScheme(token), null);
       shown.mayBeOld =
           jwt != null && LENIENT_SERVICES.contains(call.getMethodDescriptor().getServiceName());
       return context.withValue(CREDENTIALS, shown);
@@ -134,6 +136,10 @@ public final class Callers {
     return context.withValue(CREDENTIALS, new Credentials(null, session));
   }
 
+  private static String withoutScheme(String token) {
+    return token.startsWith(BEARER) ? token.substring(BEARER.length()) : token;
+  }
+
   /** Whether this call shows a token that is newer than what this member has applied. */
   public boolean isAhead(Context context) {
     Credentials shown = CREDENTIALS.get(context);
@@ -144,7 +150,7 @@ public final class Callers {
       return Tokens.isAhead(shown.token, accounts.get());
     }
     JwtTokens.Claims claims = jwt.verify(shown.token);
-    return claims != null && claims.revision() > accounts.get().revision();
+    return claims != null && claims.isAheadOf(accounts.get().revision());
   }
 
   /** The common name in the client's certificate; null if there is none. */
