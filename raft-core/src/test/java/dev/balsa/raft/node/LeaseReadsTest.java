@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.message.AppendEntriesResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -144,17 +145,37 @@ class LeaseReadsTest {
   }
 
   @Test
-  void readsEndWhenTheGroupStops() {
+  void aStoppingGroupServesEarlierReadsAndRefusesLaterOnes() {
     leader.held.add("apply");
     var queued = read(leader);
     var stop = leader.node().stopGroup();
     cluster.tick(12);
     leader.held.clear();
     cluster.tickUntilDone(stop);
-    assertThat(List.of(queued, read(leader)))
-        .allSatisfy(
-            read ->
-                assertThatThrownBy(() -> read.getNow(null))
-                    .hasCauseInstanceOf(RefusedException.class));
+    assertThat(queued).isCompletedWithValue(List.of());
+    assertThatThrownBy(() -> read(leader).getNow(null)).hasCauseInstanceOf(RefusedException.class);
+  }
+
+  @Test
+  void aCommandOfTheOldLeaderOutlastsTheSuccessorsWait() {
+    leader.node().setLeaseReads(LeaseReads.ofMillis(5_000));
+    cluster.settle();
+    TestMember follower = cluster.follower();
+    var unused =
+        SleepingCluster.hold(
+            cluster,
+            message -> message instanceof AppendEntriesResponse && message.to() == leader.id);
+    var write = write(follower, "a");
+    cluster.crash(leader.id);
+    cluster.tickUntilDone(write);
+    assertThat(write).isCompleted();
+  }
+
+  @Test
+  void aLeaderThatShutsDownCostsNoWait() {
+    TestMember follower = cluster.follower();
+    leader.node().close();
+    cluster.tick(2);
+    assertThat(write(follower, "a")).isCompleted();
   }
 }

@@ -31,6 +31,9 @@ public final class LeaseReader {
   private volatile @Nullable ReadLease lease;
   private volatile boolean wasUsed;
 
+  /** Whether the state machine may be closed. For the apply worker. */
+  private boolean isClosed;
+
   public LeaseReader(
       HostContext context, GroupHandle group, GroupApplier<?> applier, RequestInbox loopInbox) {
     this.context = context;
@@ -67,7 +70,7 @@ public final class LeaseReader {
 
   private void add(RequestInbox target, Read<?> read) {
     target.add(read);
-    if (group.isStopped() || context.state.terminated) {
+    if (context.state.stopping || context.state.terminated) {
       // It may have been drained for the last time.
       target.refuseAll(Runnable::run);
     }
@@ -83,7 +86,7 @@ public final class LeaseReader {
   }
 
   private void serve(Read<?> read) {
-    if (applier.applied() >= read.leaseIndex && !group.isOut()) {
+    if (applier.applied() >= read.leaseIndex && isUsable()) {
       applier.serve(new ReadBatch(List.of(read)));
     } else {
       // The loop gives it a deadline, or refuses it.
@@ -91,10 +94,15 @@ public final class LeaseReader {
     }
   }
 
-  /** Called by the loop when the group stops. */
+  private boolean isUsable() {
+    return !isClosed && !group.health().hasFailed() && !context.directory.hasFinding();
+  }
+
+  /** Called by the loop when the group stops. Reads that were accepted before are still served. */
   public void stop() {
     lease = null;
     schedule();
+    group.applies().add(Task.of(() -> isClosed = true));
   }
 
   /** Fails, on {@code callbacks}, the reads that a stuck apply worker holds. */

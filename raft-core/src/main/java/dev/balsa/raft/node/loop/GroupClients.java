@@ -151,7 +151,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding())) {
       Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
       endings.end(() -> read.refuse(refusal));
-    } else if (read.isLocal || (read.leaseIndex > 0 && !core.isRestoring())) {
+    } else if (read.isLocal
+        || (read.leaseIndex > 0 && !core.isRestoring() && !context.directory.hasFinding())) {
       endings.end(() -> parts.applier().readLocally(read));
     } else {
       read.leaseIndex = 0;
@@ -353,7 +354,10 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     if (now.leader() != before.leader() || before.role() == RoleType.LEADER) {
       follow(now.role() == RoleType.LEADER ? 0 : now.leader());
       // By then a new leader has settled what the last one left open, if there is to be one.
-      long settled = group.ticks() + 4L * context.options.electionTicks();
+      long leaseTicks =
+          core.status().membership().leaseReads().successorWaitNanos()
+              / context.options.tick().toNanos();
+      long settled = group.ticks() + 4L * context.options.electionTicks() + leaseTicks;
       expect(settled);
       proposer.onLeaderChanged(settled);
       reads.onLeaderChanged();

@@ -15,6 +15,7 @@ import dev.balsa.raft.node.peers.GroupSleep;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.HostLogger;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +59,14 @@ public final class GroupLeases implements GroupPart {
 
   /** See {@code RaftNode.setLeaseReads}. For any thread. */
   public void set(LeaseReads settings) {
+    Duration wait = Duration.ofNanos(settings.successorWaitNanos());
+    if (wait.compareTo(context.options.requestTimeout()) >= 0) {
+      LOG.warn(
+          "group {}: a new leader will wait {} ms for leases, and requests time out after {} ms; shorten the lease or raise requestTimeout",
+          parts.group().id(),
+          wait.toMillis(),
+          context.options.requestTimeout().toMillis());
+    }
     parts
         .group()
         .post(

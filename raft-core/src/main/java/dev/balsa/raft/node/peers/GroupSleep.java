@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stops the clock of an idle group's core, so that it sends no heartbeats and starts no election.
- * Raft's safety does not depend on time, and reads are confirmed by the group's own messages, so a
- * mistake here can cost only availability.
+ * Safety does not depend on ticks: reads need a quorum's answer or a lease that ends by the clock,
+ * so a mistake here can cost only availability.
  *
  * <p>An idle leader follows each heartbeat with an offer. A follower that accepts sleeps; the
  * leader sleeps when all followers have accepted, except those whose host is down. From then on
