@@ -148,6 +148,7 @@ public final class KvMember implements AutoCloseable {
             transport,
             machine,
             listener(standing, parts, leaderChanges, outdated));
+    node.setLeaseReads(StartupSettings.leaseReads(config));
     GuardedReplica replica = new GuardedReplica(node, directory.lacksEntries());
     outdated.thenRun(replica::condemn);
     ServiceContext context =

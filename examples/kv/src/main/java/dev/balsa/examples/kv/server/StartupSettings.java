@@ -5,7 +5,9 @@ import dev.balsa.examples.kv.machine.KvMachine;
 import dev.balsa.examples.kv.server.membership.Url;
 import dev.balsa.examples.kv.server.memory.MemoryBudget;
 import dev.balsa.examples.kv.server.request.Quota;
+import dev.balsa.examples.kv.settings.FeatureGate;
 import dev.balsa.examples.kv.settings.Limits;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.netty.NettyTransport;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,5 +85,12 @@ final class StartupSettings {
           bytes);
     }
     return new Quota(machine, bytes, budget.storeHeapBytes());
+  }
+
+  /** Two heartbeat intervals, so that each heartbeat renews the lease in time. */
+  static LeaseReads leaseReads(MemberConfig config) {
+    return config.options().gates().contains(FeatureGate.LEASE_READS)
+        ? LeaseReads.ofMillis(Math.min(2 * config.heartbeat().toMillis(), 10_000))
+        : LeaseReads.OFF;
   }
 }

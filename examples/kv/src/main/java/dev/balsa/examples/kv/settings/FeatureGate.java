@@ -11,11 +11,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** The features that {@code --feature-gates} switches, under etcd's names. */
+/** The features that {@code --feature-gates} switches, under etcd's names where it has them. */
 @NullMarked
 public enum FeatureGate {
   INITIAL_CORRUPT_CHECK("InitialCorruptCheck", Stage.ALPHA, true),
   COMPACT_HASH_CHECK("CompactHashCheck", Stage.ALPHA, true),
+  LEASE_READS("LeaseReads", Stage.ALPHA, true),
   SET_MEMBER_LOCAL_ADDR("SetMemberLocalAddr", Stage.ALPHA, false),
   STOP_GRPC_SERVICE_ON_DEFRAG("StopGRPCServiceOnDefrag", Stage.ALPHA, false),
   TXN_MODE_WRITE_WITH_SHARED_BUFFER("TxnModeWriteWithSharedBuffer", Stage.BETA, false),
@@ -78,6 +79,8 @@ public enum FeatureGate {
       }
       stated.put(parts[0], parts[1].matches("(?i)true|t|1"));
     }
+    // AllAlpha must not make reads depend on clocks.
+    stated.putIfAbsent(LEASE_READS.title, false);
     Set<FeatureGate> enabled = EnumSet.noneOf(FeatureGate.class);
     for (FeatureGate gate : values()) {
       boolean isOn =

@@ -286,4 +286,36 @@ class ListenersAndLimitsTest {
     open.halfClose();
     assertThat(waiting.get(20, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(4);
   }
+
+  @Test
+  void onlyItsOwnGateTurnsLeaseReadsOnAndARestartWithoutItTurnsThemOff() throws Exception {
+    KvMember member = start("a", "--feature-gates=LeaseReads=true");
+    while (leaseReadsAfterARead(member) == 0) {
+      Thread.sleep(10);
+    }
+    stop();
+
+    member = start("a", "--feature-gates=AllAlpha=true");
+    // The first read waits for the first commit, after which the setting is changed.
+    var unused = leaseReadsAfterARead(member);
+    double before = leaseReadsAfterARead(member);
+    for (int i = 0; i < 10; i++) {
+      assertThat(leaseReadsAfterARead(member)).isEqualTo(before);
+    }
+  }
+
+  private double leaseReadsAfterARead(KvMember member) throws Exception {
+    InetSocketAddress address =
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), member.clientPort());
+    while (!get(address, false, "/readyz/linearizable_read").startsWith("HTTP/1.1 200")) {
+      Thread.sleep(10);
+    }
+    String name = "balsa_lease_reads_total ";
+    return get(address, false, "/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name))
+        .mapToDouble(line -> Double.parseDouble(line.substring(name.length())))
+        .findFirst()
+        .orElseThrow();
+  }
 }

@@ -216,6 +216,16 @@ public final class MemberMetrics {
         "balsa_snapshots_installed",
         "Snapshots received from a leader and installed.",
         host.snapshotsInstalled.value());
+    counter(
+        all,
+        "balsa_lease_reads",
+        "Linearizable reads from this leader's lease.",
+        host.leaseReads.value());
+    counter(
+        all,
+        "balsa_read_index_reads",
+        "Linearizable reads by ReadIndex.",
+        host.readIndexReads.value());
     histogram(
         all,
         "etcd_disk_wal_fsync_duration_seconds",

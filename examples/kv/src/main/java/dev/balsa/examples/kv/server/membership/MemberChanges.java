@@ -86,7 +86,7 @@ public final class MemberChanges {
         return;
       }
       // Confirmed as the leader, it knows of every change before this one; and having asked for the
-      // status, it has looked at its peers by then.
+      // status, it has looked at its peers by then, or with lease reads at its last heartbeat.
       context.replica().readIndex().whenComplete((index, failure) -> onConfirmed(failure));
     }
 
