@@ -8,7 +8,6 @@ import dev.balsa.raft.harness.json.Json;
 import dev.balsa.raft.harness.report.StoredResults;
 import dev.balsa.raft.harness.workload.Consistency;
 import dev.balsa.raft.harness.workload.Settings;
-import dev.balsa.raft.harness.workload.Verdict;
 import dev.balsa.raft.harness.workload.Workload;
 import dev.balsa.raft.harness.workload.Workloads;
 import java.io.IOException;
@@ -126,12 +125,7 @@ final class CheckCommand implements Callable<Integer> {
       // Reports a misspelled name before the file is blamed for not fitting it.
       workload(name, settings);
     }
-    StoredHistory stored = read(file, name, run.isEmpty());
-    StoredResults results = check(file, stored, settings, least, run);
-    // A stale read at the end of an interrupted run is no violation.
-    return results.verdict() == Verdict.INVALID && stored.looksInterrupted()
-        ? check(file, read(file, name, false), settings, least, run)
-        : results;
+    return check(file, read(file, name, run.isEmpty()), settings, least, run);
   }
 
   private static StoredHistory read(Path file, String name, boolean mayAssumeFinalReads)

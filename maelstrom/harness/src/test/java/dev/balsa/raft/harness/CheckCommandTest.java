@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CheckCommandTest {
   private static final String SEEK = "assign [0] :seek-to-beginning? true";
@@ -240,6 +241,55 @@ class CheckCommandTest {
     assertThat(check(history.formatted("9", "[1 2]"))).isEqualTo(1);
     assertThat(check(history.formatted("9 :final? true", "[]"))).isEqualTo(1);
     assertThat(check(history.formatted("10000000000", "[]"))).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "broadcast, broadcast, [], [1]",
+    "g-set, add, [], [1]",
+    "g-counter, add, 0, 1",
+    "pn-counter, add, 0, 1"
+  })
+  void onlyEarlyReadsMayBeStale(String workload, String write, String stale, String complete)
+      throws IOException {
+    String early = events(write + " 1 :time 0", "read nil :time 999999999 | %s");
+    assertThat(check(early.formatted(stale), "-w", workload)).isEqualTo(2);
+    assertThat(out.toString()).contains("no final reads", "UNKNOWN");
+    String both =
+        early + events("read nil :time 1000000000 | %s").replace(":process 0", ":process 1");
+    assertThat(check(both.formatted(complete, stale), "-w", workload)).isEqualTo(1);
+    assertThat(check(both.formatted(stale, stale), "-w", workload)).isEqualTo(1);
+    assertThat(check(both.formatted(complete, complete), "-w", workload)).isZero();
+    assertThat(check(both.formatted(stale, complete), "-w", workload)).isEqualTo(2);
+    assertThat(out.toString()).contains("within 1 s of the last write", "UNKNOWN");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "nil",
+        "[]",
+        "[[:send]]",
+        "[[:poll \"x\"]]",
+        "[[:poll nil]]",
+        "[[:poll []]]",
+        "[[:poll {} 1]]",
+        "[[:poll] [:poll {}]]",
+        "[[:poll {\"0\" 1}]]",
+        "[[:poll {\"0\" [[0]]}]]",
+        "[[:poll {\"0\" [[\"x\" 0]]}]]"
+      })
+  void malformedPollResultIsRejected(String result) throws IOException {
+    assertThat(check(events(send(0), "poll [[:poll]] | " + result, SEEK, poll("[0 0]"))))
+        .isEqualTo(2);
+    assertThatThrownBy(() -> StoredHistory.read(directory.resolve("history.edn"), "", true))
+        .hasMessageContainingAll("line 4", "must be [[:poll {key");
+  }
+
+  @Test
+  void recordPolledBeforeAnUnrecordedFinalPollIsNotReportedLost() throws IOException {
+    assertThat(check(events(send(0), poll("[0 0]"), SEEK, "poll [[:poll]]"))).isEqualTo(2);
+    assertThat(out.toString()).contains("the recorded results are consistent", "UNKNOWN");
   }
 
   @Test

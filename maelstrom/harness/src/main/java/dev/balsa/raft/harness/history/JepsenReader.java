@@ -230,8 +230,27 @@ final class JepsenReader {
     }
   }
 
+  private static boolean isPollResult(JsonNode result) {
+    JsonNode poll = result.path(0);
+    if (result.size() != 1 || !poll.path(0).asText().equals("poll")) {
+      return false;
+    }
+    return poll.size() == 1
+        || (isPair(poll)
+            && poll.get(1).isObject()
+            && poll.get(1).valueStream().allMatch(JepsenReader::isLog));
+  }
+
+  private static boolean isLog(JsonNode log) {
+    return log.isArray()
+        && log.valueStream().allMatch(pair -> isPair(pair) && pair.get(0).isIntegralNumber());
+  }
+
   private void poll(JepsenOperation one, long process, ObjectNode request, ObjectNode reply) {
     one.invocation.require(one.argument().size() <= 1, ":value must be [[:poll]]");
+    // Treating a malformed result as unrecorded would excuse skipped and lost records.
+    one.requireResult(
+        isPollResult(one.result()), "[[:poll {key [[offset message] ...]}]] or [[:poll]]");
     ObjectNode next = offsets.computeIfAbsent(process, ignored -> Json.object());
     JsonNode stated = one.invocation.value().path("offsets");
     request.set("offsets", stated.isObject() ? stated : next.deepCopy());

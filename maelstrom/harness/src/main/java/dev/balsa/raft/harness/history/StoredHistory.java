@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A history read from a file.
@@ -25,7 +27,8 @@ import org.jspecify.annotations.NullMarked;
  * @param recording the clients' operations
  * @param lines by operation id, the line on which it begins
  * @param isJepsen whether the file has Jepsen's format
- * @param looksInterrupted whether reads are assumed final that had no time to converge
+ * @param withoutEarlyFinalReads the same operations, but an unmarked read is not final if its node
+ *     had no time to converge; null if no such read was assumed final
  * @param warnings what the reader had to assume
  */
 @NullMarked
@@ -34,7 +37,7 @@ public record StoredHistory(
     Recording recording,
     List<Integer> lines,
     boolean isJepsen,
-    boolean looksInterrupted,
+    @Nullable Recording withoutEarlyFinalReads,
     List<String> warnings) {
   private static final long CONVERGENCE_NANOS = 1_000_000_000;
   private static final Set<String> CONVERGENT =
@@ -73,34 +76,35 @@ public record StoredHistory(
     if (unrecorded > 0) {
       warnings.add("polls not checked because the file lacks their results: " + unrecorded);
     }
-    boolean looksInterrupted = false;
+    calls.sort(Comparator.comparingLong(one -> one.start().event()));
+    Recording withoutEarlyFinalReads = null;
     if (isJepsen
         && mayAssumeFinalReads
         && CONVERGENT.contains(name)
         && calls.stream().allMatch(one -> one.process() >= 0)) {
       warnings.add("no read has :final? true; each process's last read after all writes is final");
-      assumeFinalReads(calls);
-      // Maelstrom marks the final reads of broadcast and the counters if the run gets that far.
-      looksInterrupted = !name.equals("g-set") && hasEarlyFinalRead(calls);
+      List<Call> late = assumeFinalReads(calls, hadTimeToConverge(calls));
+      calls = assumeFinalReads(calls, read -> true);
+      withoutEarlyFinalReads = late.equals(calls) ? null : record(late);
     }
-    calls.sort(Comparator.comparingLong(one -> one.start().event()));
     List<Integer> lines = calls.stream().map(one -> one.entry().line()).toList();
-    return new StoredHistory(name, record(calls), lines, isJepsen, looksInterrupted, warnings);
+    return new StoredHistory(
+        name, record(calls), lines, isJepsen, withoutEarlyFinalReads, warnings);
   }
 
-  private static boolean hasEarlyFinalRead(List<Call> calls) {
+  private static Predicate<Call> hadTimeToConverge(List<Call> calls) {
     long lastWrite =
         calls.stream()
             .filter(one -> !one.type().equals("read"))
             .mapToLong(one -> one.start().nanos())
             .max()
             .orElse(0);
-    return calls.stream()
-        .filter(one -> one.process() < 0 && one.entry().value().has("time"))
-        .anyMatch(one -> one.start().nanos() - lastWrite < CONVERGENCE_NANOS);
+    return read ->
+        !read.entry().value().has("time") || read.start().nanos() - lastWrite >= CONVERGENCE_NANOS;
   }
 
-  private static void assumeFinalReads(List<Call> calls) {
+  /** A copy in which each process's last read after all writes is final, if it is eligible. */
+  private static List<Call> assumeFinalReads(List<Call> calls, Predicate<Call> isEligible) {
     long lastWrite = -1;
     for (Call call : calls) {
       if (!call.type().equals("read")) {
@@ -108,13 +112,15 @@ public record StoredHistory(
         lastWrite = Math.max(lastWrite, (end == null ? call.start() : end).event());
       }
     }
+    List<Call> marked = new ArrayList<>(calls);
     Set<Long> readers = new HashSet<>();
     for (int i = calls.size() - 1; i >= 0 && calls.get(i).start().event() > lastWrite; i--) {
       Call call = calls.get(i);
-      if (readers.add(call.process())) {
-        calls.set(i, call.asFinal(call.process()));
+      if (readers.add(call.process()) && isEligible.test(call)) {
+        marked.set(i, call.asFinal(call.process()));
       }
     }
+    return marked;
   }
 
   private static Recording record(List<Call> calls) {

@@ -43,8 +43,16 @@ public final class StoredResults {
    */
   public StoredResults(StoredHistory stored, Workload workload, double availability, JsonNode run) {
     Recording recording = stored.recording();
-    history = recording.history();
     Findings judged = recording.judge(workload);
+    Recording late = stored.withoutEarlyFinalReads();
+    if (judged.verdict() == Verdict.INVALID && late != null) {
+      // An early stale read proves neither a loss nor convergence. Later reads can prove a loss.
+      recording = late;
+      judged = late.judge(workload).incomplete();
+      reasons.add(
+          "unmarked reads within 1 s of the last write may be stale, and were not checked as final");
+    }
+    history = recording.history();
     findings = workload.finalReads() == null ? judged : withFinalReads(judged, stored, run);
     ObjectNode details = report.putObject("workload").put("name", stored.workload());
     details.set("valid?", findings.verdict().word());
