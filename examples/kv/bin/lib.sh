@@ -24,11 +24,13 @@ else
 fi
 BALSA_ROOT=${BALSA_ROOT:-/}
 BALSA_JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
+# Archives are made in another working directory.
+case $BALSA_JAVA in [!/]*/*) JAVA_HOME=$PWD/$JAVA_HOME BALSA_JAVA=$PWD/$BALSA_JAVA ;; esac
 # For a JVM that lives for seconds: most of what it would compile never runs again.
 BALSA_SHORT_LIVED=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5)
 # The options with which a user selects a collector other than G1, or takes charge of class-data sharing.
 BALSA_OTHER_COLLECTOR='-XX:[+](Use(Serial|Parallel|Z|Shenandoah|Epsilon)GC|AggressiveHeap)'
-BALSA_OWN_SHARING='-Xshare:(off|dump)|-XX:(AOT|SharedArchiveFile|SharedClassListFile|ArchiveClassesAtExit|DumpLoadedClassList)'
+BALSA_OWN_SHARING='-Xshare:(on|off|dump)|-XX:(AOT|SharedArchiveFile|SharedClassListFile|ArchiveClassesAtExit|DumpLoadedClassList)'
 BALSA_OWN_SHARING+='|-XX:[+](AutoCreateSharedArchive|RecordDynamicDumpInfo)'
 
 # balsa_die CODE MESSAGE...: says what is wrong and what helps, on stderr, and ends the script.
@@ -97,20 +99,22 @@ balsa_set_options() {
   set -f
   # shellcheck disable=SC2206 # a list of words
   BALSA_OPTIONS=($1)
-  set +f
+  IFS=$'\n'
   BALSA_CHOSEN=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $1 ${_JAVA_OPTIONS:-} "
   # In this order, because each kind of file may name one of the later kinds.
   for kind in @ -XX:VMOptionsFile= -XX:Flags=; do
     case $BALSA_CHOSEN in *"$kind"*) ;; *) continue ;; esac
     # xargs splits quoted words as the JVM does.
     words=$(printf '%s\n' "${BALSA_CHOSEN//$'\r'/ }" | xargs printf '%s\n' 2>/dev/null) || true
-    while read -r word; do
+    # Not a here-string, for which bash before 5.1 needs a writable directory.
+    for word in $words; do
       [[ $word == "$kind"* && -f ${word#"$kind"} && -r ${word#"$kind"} ]] || continue
       word=$(LC_ALL=C sed 's/#.*//' <"${word#"$kind"}")
       [ "$kind" != -XX:Flags= ] || word=-XX:${word//[[:space:]]/ -XX:}
       BALSA_CHOSEN+="$word "
-    done <<<"$words"
+    done
   done
+  set +f
 }
 balsa_set_options "${BALSA_JAVA_OPTS:-}"
 
@@ -349,12 +353,12 @@ balsa_cache_archive() (
   umask 077
   balsa_require_java
   unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-  # With under 3 GiB in the machine or container, a second JVM could get the member killed. The default heap is a quarter.
-  heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
-  [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
   # Removes the archives of former versions, and what failed attempts have left.
   find "${archive%/*}" -maxdepth 1 \( -name 'classes-*.jsa*' -mtime +90 -o -name 'classes-*.jsa.*.list' -mtime +0 \
     -o -name 'classes-*.jsa.lock' -mmin +10 \) -delete
+  # With under 3 GiB in the machine or container, a second JVM could get the member killed. The default heap is a quarter.
+  heap=$("$BALSA_JAVA" -XX:+PrintFlagsFinal -version | awk '$2 == "MaxHeapSize" { print $4 }')
+  [ "${heap:-0}" -ge $((768 << 20)) ] || return 0
   mkdir -- "$archive.lock" || return 0
   jars=$(balsa_class_path examples/kv)
   # The last line may be incomplete, and a line with a source is an agent's class. The member may have had no client yet, so

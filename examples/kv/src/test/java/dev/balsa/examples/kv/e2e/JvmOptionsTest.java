@@ -68,6 +68,7 @@ class JvmOptionsTest {
     "JAVA_TOOL_OPTIONS=-XX:MaxGCPauseMillis=9, -XX:MaxGCPauseMillis",
     "JAVA_TOOL_OPTIONS=-XX:-ExitOnOutOfMemoryError, -XX:+ExitOnOutOfMemoryError",
     "JDK_JAVA_OPTIONS=-Dio.netty.jfr.enabled=true, -Dio.netty.jfr",
+    "JAVA_TOOL_OPTIONS=-Xshare:on, -XX:SharedArchiveFile",
     "BALSA_JAVA_OPTS=-XX:AOTCache=a, -XX:SharedArchiveFile",
     "JAVA_TOOL_OPTIONS=-XX:SharedArchiveFile=a, -XX:SharedArchiveFile"
   })
@@ -83,6 +84,13 @@ class JvmOptionsTest {
     Files.createFile(file("-Da=b"));
     Files.writeString(file("comment"), "# -XX:+UseZGC\n");
     assertThat(run("BALSA_JAVA_OPTS=-Da=* @comment", KV, "run")).contains("-Da=*", "-XX:+UseG1GC");
+  }
+
+  @Test
+  void aRelativeJavaHomeHoldsInOtherDirectories() {
+    String commands = ". examples/kv/bin/lib.sh; cd /; \"$BALSA_JAVA\" ran";
+    assertThat(Shell.in(home, "env", "JAVA_HOME=jdk", "bash", "-euc", commands).succeeds().out())
+        .isEqualTo("ran\n");
   }
 
   private List<String> run(String variable, String script, String verb) throws IOException {
