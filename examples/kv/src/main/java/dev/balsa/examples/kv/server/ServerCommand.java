@@ -238,7 +238,12 @@ public final class ServerCommand implements Callable<MemberConfig> {
 
   /** How much to log. */
   public String logLevel() {
-    return logLevel.toLowerCase(Locale.ROOT);
+    String level = logLevel.toLowerCase(Locale.ROOT);
+    return switch (level) {
+      case "dpanic" -> "panic";
+      case "warning" -> "warn";
+      default -> level;
+    };
   }
 
   /** Checks the flags against each other and makes a configuration of them. */
@@ -291,7 +296,8 @@ public final class ServerCommand implements Callable<MemberConfig> {
             urls.listenClientHttpUrls,
             urls.listenPeerUrls.stream().skip(1).toList(),
             warnings::add);
-    Duration progress = GoDuration.interval("--watch-progress-notify-interval", watchProgress);
+    Duration progress =
+        GoDuration.interval("--watch-progress-notify-interval", watchProgress, warnings::add);
     InitialCluster cluster = member.clusterToStart(List.of(urls.ownPeerUrl()), warnings::add);
     urls.checkCluster(cluster, warnings::add);
     member.checkEtcdDirectory(warnings::add);
@@ -313,7 +319,9 @@ public final class ServerCommand implements Callable<MemberConfig> {
         progress.isZero() ? GoDuration.parse(DEFAULT_WATCH_PROGRESS) : progress,
         autoCompaction(),
         optionFlags.corruptionCheck(
-            GoDuration.interval("--corrupt-check-time", corruptionCheck), options.gates()),
+            GoDuration.interval("--corrupt-check-time", corruptionCheck, warnings::add),
+            options.gates(),
+            warnings::add),
         Duration.ofSeconds(tokenSeconds),
         snapshotMib << 20,
         catchupEntries,

@@ -89,6 +89,9 @@ final class ConfigFile {
   private static final Pattern SECURITY =
       Pattern.compile("allow|auth|ca-file|cert|cipher|cors|crl|secur|ssl|tls|transport|whitelist");
 
+  /** The keys that select a member's data and cluster. */
+  private static final Pattern IDENTITY = Pattern.compile("data-dir|initial-cluster.*");
+
   private final String file;
   private final Map<String, Flag> flags;
   private final Consumer<String> warn;
@@ -110,14 +113,39 @@ final class ConfigFile {
    */
   List<Setting> read() {
     List<Node> documents = documents();
-    if (documents.size() > 1) {
-      throw wrong(documents.get(1), "a second YAML document begins; remove the --- before it");
-    }
+    documents.stream().skip(1).forEach(this::ignoreDocument);
     if (documents.isEmpty()) {
       warn.accept("--config-file " + file + " is empty; all settings have their defaults");
+    } else {
+      entries(documents.get(0)).forEach(this::readTopLevel);
     }
-    documents.forEach(document -> entries(document).forEach(this::readTopLevel));
     return Stream.of(misplaced, topLevel, inTlsSection).flatMap(List::stream).toList();
+  }
+
+  /** etcd reads only the first document. A stray separator must not drop a vital setting. */
+  private void ignoreDocument(Node document) {
+    NodeTuple vital = vitalEntry(document);
+    if (vital != null) {
+      throw wrong(
+          document,
+          "a second YAML document begins and sets " + key(vital) + "; remove the --- before it");
+    }
+    warn.accept("ignoring the YAML document at " + place(document) + ": only the first is read");
+  }
+
+  /** The first setting in a mapping that affects security or which data is used; null if none. */
+  private @Nullable NodeTuple vitalEntry(Node node) {
+    if (node instanceof MappingNode) {
+      for (NodeTuple entry : entries(node)) {
+        String key = key(entry);
+        boolean isSetting =
+            flag(key) != null || SECTIONS.containsKey(key) || TLS_KEYS.contains(key);
+        if (isSetting && (SECURITY.matcher(key).find() || IDENTITY.matcher(key).matches())) {
+          return entry;
+        }
+      }
+    }
+    return null;
   }
 
   private List<Node> documents() {
@@ -229,7 +257,10 @@ final class ConfigFile {
     // Many guides repeat the prefix, as in peer-client-cert-auth.
     String name = key.startsWith(prefix) || SHARED_TLS_KEYS.contains(key) ? key : prefix + key;
     Flag flag = flag(RENAMED.getOrDefault(name, name));
-    if (flag != null) {
+    if (flag != null && !prefix.isEmpty() && SHARED_TLS_KEYS.contains(key)) {
+      // It also applies to clients, so it must not weaken what their own section says.
+      misplaced.add(0, setting(flag, entry));
+    } else if (flag != null) {
       (TLS_KEYS.contains(key) ? inTlsSection : misplaced).add(setting(flag, entry));
     } else if (name.equals("skip-client-san-verification")) {
       warn.accept("ignoring " + origin(entry) + ": only the hosts of peers are verified");
@@ -268,6 +299,15 @@ final class ConfigFile {
 
   /** The value as the command line would have it. */
   private String text(Flag flag, Node node) {
+    EtcdFlags.Row row = flag.row();
+    // An ignored flag may have any value, except vital settings that were indented by mistake.
+    if (row != null
+        && row.harmless() == null
+        && !flag.isBoolean()
+        && node instanceof CollectionNode<?>
+        && vitalEntry(node) == null) {
+      return node.getNodeId().name();
+    }
     if (node instanceof SequenceNode list) {
       if (flag.option() != null && !flag.isList() && !flag.name().equals("initial-cluster")) {
         throw wrong(node, flag.name() + " takes one value, not a list");
@@ -290,7 +330,8 @@ final class ConfigFile {
       // In a file, etcd takes this for the default.
       return "";
     }
-    if (flag.name().matches("grpc-keepalive-(interval|timeout)") && text.matches("-[0-9]+")) {
+    if (flag.name().matches("grpc-keepalive-(interval|timeout|min-time)")
+        && text.matches("-[0-9]+")) {
       return "0";
     }
     if (flag.isBoolean() && text.matches("(?i)y|yes|on|n|no|off")) {

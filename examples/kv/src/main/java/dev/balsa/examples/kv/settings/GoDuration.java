@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.settings;
 
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -53,14 +54,16 @@ public final class GoDuration {
   }
 
   /**
-   * Reads the period of a timer: zero, or from 100 ms to a year.
+   * Reads the period of a timer: zero, or from 100 ms to a year. A shorter one is raised, with a
+   * warning.
    *
    * @throws IllegalArgumentException naming the flag
    */
-  public static Duration interval(String flag, String text) {
+  public static Duration interval(String flag, String text, Consumer<String> warn) {
     Duration interval = upToAYear(flag, text);
     if (!interval.isZero() && interval.compareTo(MIN_INTERVAL) < 0) {
-      throw new IllegalArgumentException(flag + ": '" + text + "' is less than 100ms");
+      warn.accept(flag + " is raised from " + text + " to its minimum, 100ms");
+      return MIN_INTERVAL;
     }
     return interval;
   }

@@ -199,8 +199,9 @@ public final class OptionFlags {
    *
    * @param stated what {@code --corrupt-check-time} asks for
    */
-  public Duration corruptionCheck(Duration stated, Set<FeatureGate> enabled) {
-    Duration gated = GoDuration.interval("--compact-hash-check-time", compactHashCheckTime);
+  public Duration corruptionCheck(
+      Duration stated, Set<FeatureGate> enabled, Consumer<String> warn) {
+    Duration gated = GoDuration.interval("--compact-hash-check-time", compactHashCheckTime, warn);
     if (!enabled.contains(FeatureGate.COMPACT_HASH_CHECK)) {
       return stated;
     }

@@ -121,7 +121,6 @@ class ServerCommandTest {
         "--wal-segment-mib=0 | --wal-segment-mib is from 1 to 1024, not 0",
         "--auto-compaction-mode=some | --auto-compaction-mode is one of periodic, revision, not 'some'",
         "--auto-compaction-retention=1d | --auto-compaction-retention: '1d' is not a duration such",
-        "--experimental-watch-progress-notify-interval=99ms | '99ms' is less than 100ms",
         "--watch-progress-notify-interval=10 | '10' is not a duration such as 1h30m",
         "--watch-progress-notify-interval=999999h | '999999h' is more than a year, 8760h",
         "--log-level=loud | --log-level is one of debug, info, warn, error, panic, fatal, not",

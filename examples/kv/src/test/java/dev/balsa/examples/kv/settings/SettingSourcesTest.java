@@ -114,6 +114,8 @@ class SettingSourcesTest {
         "labels: {team: storage}",
         "x-tls: &tls {cert-file: other}",
         "log-level: INFO",
+        "log-level: dpanic",
+        "log-level: warning",
         "bcrypt-cost: 0",
         "wal-dir: ./d/member/wal/",
         "wal-dir: d"
@@ -121,6 +123,40 @@ class SettingSourcesTest {
   void aHarmlessOrOverriddenLineChangesNothing(String line) throws IOException {
     String text = "data-dir: d\n" + FILE;
     assertThat(parse(file(text + line))).isEqualTo(parse(file(text)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "---\nname: b",
+        "---\nnotes",
+        "log-package-levels: {auth: DEBUG, etcdserver: INFO}",
+        "log-package-levels: [{raft: INFO}]",
+        "log-rotation-config-json: {\"maxsize\": 100}"
+      })
+  void ignoredStructuresAreWarnedOf(String text) throws IOException {
+    MemberConfig expected = parse("--name=a");
+    assertThat(parse(file("name: a\n" + text))).isEqualTo(expected);
+    assertThat(warnings).singleElement().asString().startsWith("ignoring");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"watch-progress-notify-interval", "corrupt-check-time", "compact-hash-check-time"})
+  void aVeryShortIntervalIsRaised(String name) throws IOException {
+    String gate = "--feature-gates=CompactHashCheck=true";
+    MemberConfig expected = parse(gate, "--" + name + "=100ms");
+    assertThat(parse(gate, "--" + name + "=99ms")).isEqualTo(expected);
+    assertThat(parse(file("feature-gates: CompactHashCheck=true\n" + name + ": 5")))
+        .isEqualTo(expected);
+    assertThat(warnings).contains("--" + name + " is raised from 5ns to its minimum, 100ms");
+  }
+
+  @Test
+  void thePeerSectionDoesNotWeakenTlsForClients() throws IOException {
+    String text = FILE.replace("key-file: k", "key-file: k\n  tls-min-version: TLS1.3");
+    assertThat(parse(file(text + "  tls-min-version: TLS1.2")).tls().protocols())
+        .isEqualTo(parse("--tls-min-version=TLS1.3").tls().protocols());
   }
 
   @Test
@@ -214,7 +250,9 @@ class SettingSourcesTest {
         "name=a | line 1: expected lines of the form 'key: value'",
         "name: a;\tproxy: off | line 2 is not valid YAML",
         "name: [a, b] | name takes one value",
-        "name: a;---;name: b | line 3: a second YAML document",
+        "name: a;---;data-dir: b | line 3: a second YAML document",
+        "name: a;---;client-transport-security: {auto-tls: true} | sets client-transport-security",
+        "log-package-levels:;  client-cert-auth: true | check the indentation",
         "name: a;max-txn-ops: many | line 2)",
         "wal-dir: /wal | line 1 is not supported",
         "peer-transport-security:;  alowed-cn: x | line 2: unknown key 'alowed-cn'",
