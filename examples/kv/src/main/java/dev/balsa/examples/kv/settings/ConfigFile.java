@@ -222,7 +222,13 @@ final class ConfigFile {
     if (prefix != null) {
       entries(entry.getValueNode()).forEach(nested -> readNested(key, prefix, nested));
     } else if (flag != null) {
-      topLevel.add(setting(flag, entry));
+      Setting setting = setting(flag, entry);
+      // Earlier versions obeyed it after a section's false. An upgrade must not drop
+      // authentication.
+      boolean requiresCertificates =
+          flag.name().endsWith("client-cert-auth")
+              && setting.value().strip().matches("(?i)true|t|1");
+      (requiresCertificates ? inTlsSection : topLevel).add(setting);
     } else if (mayHideSettings(entry)) {
       throw wrong(
           entry.getKeyNode(),

@@ -212,6 +212,14 @@ class SettingSourcesTest {
   }
 
   @Test
+  void aLaterTopLevelLineStillRequiresClientCertificates() throws IOException {
+    String text = FILE.replace("client-cert-auth: true", "client-cert-auth: false");
+    assertThat(parse(file(text + "client-cert-auth: yes\n")))
+        .isEqualTo(parse(file(FILE)))
+        .isNotEqualTo(parse(file(text)));
+  }
+
+  @Test
   void aNewMemberDoesNotStartBesideEtcdsDefaultDirectory() throws IOException {
     // The default directories follow from the name.
     String name = "--name=" + directory.resolve("a");
