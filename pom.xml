@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
-         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd"
+         child.project.url.inherit.append.path="false">
   <modelVersion>4.0.0</modelVersion>
 
   <groupId>dev.balsa</groupId>
@@ -9,6 +10,7 @@
   <packaging>pom</packaging>
   <name>Balsa</name>
   <description>A Raft consensus library for Java with an IO-free, deterministic core</description>
+  <url>${release.url}</url>
   <inceptionYear>2026</inceptionYear>
 
   <licenses>
@@ -17,6 +19,21 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0.txt</url>
     </license>
   </licenses>
+
+  <!-- The owner supplies the release.* properties; see "Releasing" in CONTRIBUTING.md. -->
+  <developers>
+    <developer>
+      <name>${release.developer.name}</name>
+      <email>${release.developer.email}</email>
+    </developer>
+  </developers>
+
+  <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false"
+       child.scm.developerConnection.inherit.append.path="false">
+    <url>${release.scm.url}</url>
+    <connection>${release.scm.connection}</connection>
+    <developerConnection>${release.scm.connection}</developerConnection>
+  </scm>
 
   <modules>
     <module>raft-core</module>
@@ -32,6 +49,7 @@
     <module>examples/integrations/rocksdb</module>
     <module>examples/integrations/micrometer</module>
     <module>examples/integrations/spring-boot-starter</module>
+    <module>examples/integrations/bom</module>
     <module>examples/counter</module>
     <module>examples/ledger</module>
     <module>examples/jobs</module>
@@ -49,6 +67,9 @@
 
     <!-- Where the module's jar goes: a module with a script keeps it apart from the others, in target/main. -->
     <jar.directory>${project.build.directory}</jar.directory>
+
+    <!-- The published modules set this to false, and are listed in the BOM. -->
+    <release.skip>true</release.skip>
 
     <!-- What the code needs -->
     <slf4j.version>2.0.17</slf4j.version>
@@ -90,6 +111,10 @@
     <maven-dependency-plugin.version>3.8.1</maven-dependency-plugin.version>
     <maven-antrun-plugin.version>3.1.0</maven-antrun-plugin.version>
     <maven-assembly-plugin.version>3.7.1</maven-assembly-plugin.version>
+    <maven-enforcer-plugin.version>3.6.2</maven-enforcer-plugin.version>
+    <maven-gpg-plugin.version>3.2.8</maven-gpg-plugin.version>
+    <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
+    <flatten-maven-plugin.version>1.7.3</flatten-maven-plugin.version>
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <cyclonedx-maven-plugin.version>2.9.1</cyclonedx-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
@@ -402,6 +427,28 @@
           <artifactId>maven-antrun-plugin</artifactId>
           <version>${maven-antrun-plugin.version}</version>
         </plugin>
+        <plugin>
+          <!-- Writes a POM that needs no parent and has every property replaced by its value. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>flatten-maven-plugin</artifactId>
+          <version>${flatten-maven-plugin.version}</version>
+          <configuration>
+            <flattenMode>ossrh</flattenMode>
+            <outputDirectory>${project.build.directory}</outputDirectory>
+            <flattenedPomFilename>flattened-pom.xml</flattenedPomFilename>
+            <skipFlatten>${release.skip}</skipFlatten>
+          </configuration>
+          <executions>
+            <execution>
+              <id>flatten</id>
+              <!-- After shading, which removes dependencies from the POM. -->
+              <phase>post-integration-test</phase>
+              <goals>
+                <goal>flatten</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -711,6 +758,97 @@
       <modules>
         <module>examples/bench/peers</module>
       </modules>
+    </profile>
+    <!-- mvn -Prelease deploy: writes what Maven Central requires to a local directory. Uploads nothing. -->
+    <profile>
+      <id>release</id>
+      <properties>
+        <release.directory>${maven.multiModuleProjectDirectory}/target/release</release.directory>
+        <maven.install.skip>true</maven.install.skip>
+        <maven.deploy.skip>${release.skip}</maven.deploy.skip>
+        <altDeploymentRepository>balsa-release::file:${release.directory}</altDeploymentRepository>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <version>${maven-enforcer-plugin.version}</version>
+            <executions>
+              <execution>
+                <id>require-release-properties</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>release.url</property>
+                      <message>Set release.url to the project's home page, an http(s) URL.</message>
+                      <regex>https?://\S+</regex>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.scm.url</property>
+                      <message>Set release.scm.url to the http(s) URL at which the source can be browsed.</message>
+                      <regex>https?://\S+</regex>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.scm.connection</property>
+                      <message>Set release.scm.connection to scm:git: followed by the URL to clone.</message>
+                      <regex>scm:git:\S+</regex>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.developer.name</property>
+                      <message>Set release.developer.name to the maintainer's name.</message>
+                      <regex>.*\S.*</regex>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.developer.email</property>
+                      <message>Set release.developer.email to the maintainer's e-mail address.</message>
+                      <regex>\S+@\S+</regex>
+                    </requireProperty>
+                    <requireProperty>
+                      <property>release.key</property>
+                      <message>Set release.key to the fingerprint of the GnuPG signing key.</message>
+                      <regex>.*\S.*</regex>
+                    </requireProperty>
+                    <evaluateBeanshell>
+                      <condition>!"${maven.test.skip}".equals("true")</condition>
+                      <message>The published test jar would be empty. Use -DskipTests, not -Dbalsa.fast or -Dmaven.test.skip.</message>
+                    </evaluateBeanshell>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>flatten-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>${maven-gpg-plugin.version}</version>
+            <configuration>
+              <keyname>${release.key}</keyname>
+              <skip>${release.skip}</skip>
+            </configuration>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals>
+                  <goal>sign</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-deploy-plugin</artifactId>
+            <version>${maven-deploy-plugin.version}</version>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- What each module is made of, beside its jar (classifier cyclonedx). -->
     <profile>

@@ -15,6 +15,7 @@
   <description>The Raft algorithm, free of IO, and the host that runs it</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <mutation.threads>2</mutation.threads>
   </properties>
 

@@ -15,6 +15,7 @@
   <description>Durable log, hard state and snapshots on disk</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>

@@ -15,6 +15,7 @@
   <description>Peers over TCP</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <!-- TLS differs between JDKs, so CI runs the slow tests of this module on each. -->
     <transport.left.out>${test.left.out}</transport.left.out>
   </properties>

@@ -14,6 +14,10 @@
   <name>Balsa checker</name>
   <description>Histories of what clients saw, and whether a correct service could have answered so</description>
 
+  <properties>
+    <release.skip>false</release.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>

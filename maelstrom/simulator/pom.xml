@@ -15,6 +15,7 @@
   <description>The deterministic world: virtual time, network and disks in one thread</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>

@@ -15,6 +15,7 @@
   <description>Administers any service that runs a RemoteServer; built on its published schema alone</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>

@@ -15,6 +15,7 @@
   <description>A durable state machine on SQLite or H2</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <sqlite.version>3.53.4.0</sqlite.version>
     <h2.version>2.3.232</h2.version>
     <test.compiler>${quick.compiler}</test.compiler>

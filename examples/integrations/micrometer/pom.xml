@@ -15,6 +15,7 @@
   <description>Host, transport, WAL and group metrics for Micrometer</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
     <test.forks>1</test.forks>
   </properties>

@@ -15,6 +15,7 @@
   <description>A gRPC server and a Java client for typed commands, typed queries and administration</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 

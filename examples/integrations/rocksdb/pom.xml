@@ -15,6 +15,7 @@
   <description>A durable state machine on RocksDB</description>
 
   <properties>
+    <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
     <test.forks>1</test.forks>
   </properties>

@@ -16,6 +16,7 @@
 
   <!-- Boot's BOM is not imported: Maven would download it, and all that it imports, to build any module of the project. -->
   <properties>
+    <release.skip>false</release.skip>
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <maven.compiler.parameters>true</maven.compiler.parameters>
