@@ -1,9 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
 #
-# A temporary local Maven repository, so that CI can install Balsa without changing what the user has installed.
+# Maven for the CI scripts, and temporary repositories, so that they leave what the user has installed as it is.
+# Set `root` to the top of the checkout first.
 
 cache=$HOME/.m2/repository
+trial_release=${root:?}/target/trial-release
+
+# A download that breaks off is retried.
+maven() {
+  mvn -B -Dstyle.color=never -Daether.connector.http.retryHandler.count=5 -Dmaven.wagon.http.retryHandler.count=5 "$@"
+}
+
+require_trial_release() {
+  [ -d "$trial_release/dev/balsa" ] || { echo "nothing is deployed in $trial_release; run .ci/release first" >&2 && exit 1; }
+}
+
+# use_trial_release POM: makes that project resolve Balsa from what .ci/release has deployed.
+use_trial_release() {
+  local pom
+  pom=$(cat "$1")
+  printf '%s<repositories><repository><id>trial</id><url><![CDATA[file:%s]]></url></repository></repositories></project>\n' \
+    "${pom%</project>}" "$trial_release" >"$1"
+}
 
 # link_repository DIRECTORY: creates a repository that links to everything in the user's, except Balsa.
 link_repository() {
@@ -15,11 +34,8 @@ link_repository() {
   done
 }
 
-# maven_in DIRECTORY ARGUMENT...: runs Maven quietly with that repository. A download that breaks off is retried.
-maven_in() {
-  MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -B -q -Dstyle.color=never -Dmaven.repo.local="$1" \
-    -Daether.connector.http.retryHandler.count=5 -Dmaven.wagon.http.retryHandler.count=5 "${@:2}"
-}
+# maven_in DIRECTORY ARGUMENT...: runs Maven quietly with that repository.
+maven_in() { MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" maven -q -Dmaven.repo.local="$1" "${@:2}"; }
 
 # keep_downloads DIRECTORY: moves the downloads that no link covered to the user's repository.
 keep_downloads() {

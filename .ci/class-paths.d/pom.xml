@@ -18,21 +18,29 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <netty41.version>4.1.127.Final</netty41.version>
   </properties>
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>balsa-bom</artifactId>
+        <version>${balsa.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
   <dependencies>
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>raft-storage-wal</artifactId>
-      <version>${balsa.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>raft-transport-netty</artifactId>
-      <version>${balsa.version}</version>
     </dependency>
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-remote</artifactId>
-      <version>${balsa.version}</version>
     </dependency>
   </dependencies>
   <build>
