@@ -3,8 +3,10 @@ package dev.balsa.admin;
 
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.netty.handler.ssl.NotSslRecordException;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
 
 /** A command has failed, with a message for the operator. */
@@ -31,6 +33,18 @@ final class AdminException extends RuntimeException {
         Objects.requireNonNullElse(Status.trailersFromThrowable(failure), new Metadata());
     String outcome = trailers.get(key("balsa-outcome"));
     if (outcome == null) {
+      for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+        if (cause instanceof SSLHandshakeException || cause instanceof NotSslRecordException) {
+          return new AdminException(
+              "the TLS handshake failed (%s); check the TLS options"
+                  .formatted(
+                      cause instanceof NotSslRecordException
+                          ? "the server does not use TLS"
+                          : cause.getMessage()),
+              true,
+              true);
+        }
+      }
       Object why =
           status.getCause() == null ? status.getDescription() : status.getCause().getMessage();
       return new AdminException(

@@ -199,6 +199,9 @@ class AdminToolTest {
       fails(2, "hosts --endpoints 0.0.0.0:" + server.port(), "--plaintext");
       fails(2, "hosts --key k --endpoints " + server.address(), "TLS needs all of");
       fails(1, "raise-version 2 --endpoints " + server.address(), "TLS options");
+      Path ops = ca.pem("CN=ops");
+      options = List.of("--cacert=" + new TestCa(directory).file, "--cert=" + ops, "--key=" + ops);
+      fails(1, "hosts --endpoints " + server.address(), "the TLS handshake failed");
       options = as.apply(new TestCa(directory).pem("CN=ops"));
       fails(1, "raise-version 2 --yes", "TLS options");
       options = as.apply(ca.pem("CN=alice"));

@@ -11,7 +11,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
@@ -19,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -164,9 +169,30 @@ final class Connection implements StreamObserver<ResponseBatch> {
 
   @Override
   public void onError(Throwable error) {
+    Wire.post(hosts.loop, () -> close(explain(error)));
+  }
+
+  private String explain(Throwable error) {
     String why =
         error.getCause() == null ? String.valueOf(error.getMessage()) : error.getCause().toString();
-    Wire.post(hosts.loop, () -> close(why));
+    if (isReady()) {
+      return why;
+    }
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      if (cause instanceof NotSslRecordException) {
+        return "the TLS handshake failed: the server does not use TLS; set tls(...) on both sides or on neither";
+      } else if (cause instanceof SSLException) {
+        return "the TLS handshake failed (%s); each side must trust the other's CA, and the server's certificate must name this host"
+            .formatted(cause.getMessage());
+      } else if (cause instanceof ConnectException
+          || cause instanceof NoRouteToHostException
+          || cause instanceof UnknownHostException) {
+        return why + "; check the address, and that the server runs";
+      }
+    }
+    // A server's TLS alert can be lost when it closes, and a client without TLS cannot read one.
+    return why
+        + "; either the TLS handshake failed or maxConnections is reached, which the server logs, or this is not its remote port";
   }
 
   @Override
@@ -190,13 +216,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (isClosed) {
       return;
     }
-    String detail =
-        address
-            + ": "
-            + why
-            + (isReady()
-                ? ""
-                : "; check the address, the TLS settings of both sides and maxConnections");
+    String detail = address + ": " + why;
     isClosed = true;
     if (channel != null) {
       channel.shutdownNow();

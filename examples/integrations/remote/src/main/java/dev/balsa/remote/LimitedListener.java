@@ -17,6 +17,7 @@ final class LimitedListener extends NioServerSocketChannel {
 
   private final int limit;
   private final AtomicInteger open = new AtomicInteger();
+  private final HandshakeLogger handshakes = new HandshakeLogger();
   private long nextWarning = System.nanoTime();
 
   LimitedListener(int limit) {
@@ -39,10 +40,9 @@ final class LimitedListener extends NioServerSocketChannel {
     int count = super.doReadMessages(accepted);
     if (count > 0) {
       open.incrementAndGet();
-      var unused =
-          ((NioSocketChannel) accepted.get(accepted.size() - 1))
-              .closeFuture()
-              .addListener(closed -> open.decrementAndGet());
+      NioSocketChannel connection = (NioSocketChannel) accepted.get(accepted.size() - 1);
+      connection.pipeline().addFirst(handshakes); // gRPC has no other hook before the handshake
+      var unused = connection.closeFuture().addListener(closed -> open.decrementAndGet());
     }
     return count;
   }

@@ -35,6 +35,10 @@ final class ShardCalls {
   private static final int RESULT_OVERHEAD_BYTES = 64;
   private static final Duration IDLE = Duration.ofSeconds(2);
 
+  /** The last two mean that another client has used the session, so its numbers are unreliable. */
+  private static final Set<String> SESSION_LOST =
+      Set.of("SESSION_EXPIRED", "ALREADY_ACKNOWLEDGED", "COMMAND_MISMATCH");
+
   private final long shard;
   private final Hosts hosts;
   private final ShardRoute route;
@@ -136,12 +140,12 @@ final class ShardCalls {
 
   private void onFailure(PendingCall call, Failure failure) {
     call.maybeApplied |= failure.getOutcome() != Failure.Outcome.REFUSED;
-    boolean hasExpired = failure.getReason().equals("SESSION_EXPIRED");
-    if (isInSession(call) && (hasExpired || failure.getReason().equals("DELETED"))) {
+    boolean isLost = SESSION_LOST.contains(failure.getReason());
+    if (isInSession(call) && (isLost || failure.getReason().equals("DELETED"))) {
       forgetSession();
     }
     // A new session would not recognize a command that the old one has applied.
-    if (hasExpired && !call.maybeApplied) {
+    if (isLost && !call.maybeApplied) {
       call.request.clearSession();
       waiting.add(call);
     } else if (failure.getRetryable()) {

@@ -141,6 +141,30 @@ class RemoteClientTest extends RemoteFixture {
     assertThat(client.propose(1L).get().result()).isEqualTo(4);
   }
 
+  @Test
+  void sessionThatAnotherClientHasUsedIsReplacedAndNothingRunsTwice() throws Exception {
+    var host = single(server -> server);
+    Relay relay = closing(new Relay(host.server.port()));
+    var client =
+        client(RemoteClient.builder(relay.address()).attemptTimeout(Duration.ofMinutes(1)));
+    var call = loseResponse(client, relay);
+    useAllSessions(host, 1_000_000);
+    relay.cut();
+    assertUnknown(call, "ALREADY_ACKNOWLEDGED");
+    assertThat(client.propose(1L).get().result()).isEqualTo(3);
+    useAllSessions(host, 2); // the client's next number
+    assertThat(client.propose(1L).get().result()).isEqualTo(4);
+    useAllSessions(host, 1_000_000);
+    assertThat(client.propose(1L).get().result()).isEqualTo(5);
+  }
+
+  private static void useAllSessions(TestCluster.Host host, long sequence) throws Exception {
+    var other = TypedClient.of(Codec.LONG, host.node);
+    for (long id = other.openSession().get().id(); id > 0; id--) {
+      other.proposeInSession(id, sequence, sequence - 1, 0L).exceptionally(noSession -> null).get();
+    }
+  }
+
   private static void closeSessions(TestCluster.Host host) throws Exception {
     var local = TypedClient.of(Codec.LONG, host.node);
     for (long id = local.openSession().get().id(); id > 0; id--) {

@@ -22,9 +22,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
 import io.netty.pkitesting.X509Bundle;
+import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -93,6 +96,50 @@ class RemoteServerTest extends RemoteFixture {
         AdminGrpc.newBlockingStub(channel(server, credentials(clients.issue("CN=ops"), trust)));
     assertThat(ops.inspect(ALL).getGroups(0).getApplicationVersion()).isEqualTo(1);
     assertThat(host.machine.total).isEqualTo(1);
+  }
+
+  @Test
+  void bothSidesReportAFailedHandshake() throws Exception {
+    TestCa ca = new TestCa(directory);
+    TestCa other = new TestCa(directory);
+    KeyManagerFactory keys = ca.issue("CN=a").toKeyManagerFactory();
+    TrustManagerFactory trust = ca.root.toTrustManagerFactory();
+    var host = single(server -> server);
+    String address = closing(host.builder().tls(keys, trust).start()).address();
+    PrintStream err = System.err;
+    var log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
+    try {
+      assertThat(refusal(RemoteClient.builder(address))).contains("TLS handshake failed");
+      TestCluster.await(
+          () -> log.toString(StandardCharsets.UTF_8).contains("the client does not use TLS"));
+    } finally {
+      System.setErr(err);
+    }
+    assertThat(
+            refusal(
+                RemoteClient.builder(address)
+                    .tls(other.issue("CN=a").toKeyManagerFactory(), trust)))
+        .contains("TLS handshake failed");
+    assertThat(refusal(RemoteClient.builder(address).tls(keys, other.root.toTrustManagerFactory())))
+        .contains("TLS handshake failed", "trust the other's CA");
+    assertThat(refusal(RemoteClient.builder(host.address).tls(keys, trust)))
+        .contains("TLS handshake failed");
+    host.server.close();
+    assertThat(refusal(RemoteClient.builder(host.address).tls(keys, trust)))
+        .contains("that the server runs")
+        .doesNotContain("TLS");
+  }
+
+  /** Repeats a query until a connection has failed within its timeout. */
+  private static String refusal(RemoteClient.Builder builder) {
+    try (var client = builder.timeout(Duration.ofMillis(200)).build(TestCluster.PROTOCOL)) {
+      String message;
+      do {
+        message = client.query("total").handle((sum, e) -> String.valueOf(e)).join();
+      } while (message.contains("no response"));
+      return message;
+    }
   }
 
   private static ChannelCredentials credentials(X509Bundle own, TrustManagerFactory trust)
