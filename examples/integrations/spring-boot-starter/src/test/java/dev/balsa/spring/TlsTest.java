@@ -13,12 +13,17 @@ import dev.balsa.remote.RemoteRefusedException;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 
 class TlsTest extends Applications {
@@ -109,6 +114,40 @@ class TlsTest extends Applications {
 
     two.close();
     await(() -> !isReady(one));
+  }
+
+  @Test
+  void onlyListedCommonNamesAdminister() throws Exception {
+    String address = FreePorts.address();
+    start(
+        OneGroup.class,
+        bundles(
+            "balsa.remote.bind=" + address,
+            "balsa.remote.ssl-bundle=clients",
+            "balsa.remote.admins=ops, deploy"));
+    assertThat(drainAs("alice", address)).contains("does not allow ADMINISTER to CN=alice");
+    assertThat(drainAs("deploy", address)).contains("one group and no shards");
+  }
+
+  /** The error of a gRPC call with an empty message. balsa-remote's own stubs are relocated. */
+  private String drainAs(String name, String address) throws Exception {
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(
+        issue(name, clientsCa).toKeyManagerFactory().getKeyManagers(),
+        membersCa.toTrustManagerFactory().getTrustManagers(),
+        null);
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("https://" + address + "/balsa.remote.v1.Admin/Drain"))
+            .headers("content-type", "application/grpc", "te", "trailers")
+            .POST(HttpRequest.BodyPublishers.ofByteArray(new byte[5]))
+            .build();
+    return HttpClient.newBuilder()
+        .sslContext(tls)
+        .build()
+        .send(request, HttpResponse.BodyHandlers.discarding())
+        .headers()
+        .firstValue("grpc-message")
+        .orElseThrow();
   }
 
   @Test
