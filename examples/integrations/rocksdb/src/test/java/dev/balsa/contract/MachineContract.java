@@ -18,6 +18,8 @@ import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
@@ -162,27 +164,63 @@ public abstract class MachineContract<
         .stateMachine(machine);
   }
 
-  /** Run more seeds with -Dseeds=N. */
   @Test
   @Tag("slow")
-  void isLinearizableUnderFaults() {
-    SimulationReport report =
-        Simulation.of(new VisitService())
-            .members(3)
-            .clients(3)
-            .faults(Faults.swarm())
-            .duration(Duration.ofSeconds(20))
-            .digestEvery(32)
-            .seeds(Integer.getInteger("seeds", 4))
-            .check();
-    System.out.println(report);
-    assertThat(report.crashes()).isPositive();
+  void makesLinearizableProgressUnderMixedFaults() {
+    simulate(Faults.swarm(), 3);
+  }
+
+  @Test
+  @Tag("slow")
+  void makesLinearizableProgressUnderDatabaseFaults() {
+    simulate(Profile.named("durable").faults(), 1);
+  }
+
+  /**
+   * Goes on beyond the seeds until each situation has occurred, because a change to the simulator
+   * changes what a seed draws. Run more with -Dseeds=N.
+   */
+  private void simulate(Faults faults, int seeds) {
+    int least = Integer.getInteger("seeds", seeds);
+    SimulationReport report = SimulationReport.NONE;
+    long visits = 0;
+    for (int seed = 0; seed < least || !hasCrashesAndInstalls(report); seed++) {
+      assertThat(seed).as("too few crashes or no install in %s", report).isLessThan(least + 20);
+      VisitService service = new VisitService();
+      SeedResult result =
+          Simulation.of(service)
+              .members(3)
+              .clients(3)
+              .faults(faults)
+              .duration(Duration.ofSeconds(20))
+              .digestEvery(32)
+              .run(seed);
+      assertThat(result.violation()).as("seed %s", seed).isNull();
+      assertThat(service.visits).as("visits in seed %s", seed).isPositive();
+      visits += service.visits;
+      report = report.plus(result);
+    }
+    System.out.println(visits + " visits in " + report);
+    // Simulated clients pause and lose replies, so even without faults a seed has about 100.
+    assertThat(visits).isGreaterThan(20 * report.seeds());
+    assertThat(report.reads()).isGreaterThan(10 * report.seeds());
     assertThat(report.undecided()).isZero();
-    assertThat(report.marks()).containsKey("a snapshot is restored");
+  }
+
+  private static boolean hasCrashesAndInstalls(SimulationReport report) {
+    return report.crashes() >= 10 && report.marks().containsKey("a snapshot is restored");
   }
 
   /** The input says whether the call is a visit, or reads the count. */
   private final class VisitService implements Service<M, Applied<Long>, Boolean, Long> {
+    /** The highest count that a client got. The report also counts retries and other groups. */
+    long visits;
+
+    private Long observe(Long count) {
+      visits = Math.max(visits, count);
+      return count;
+    }
+
     @Override
     public M machine() {
       return MachineContract.this.machine();
@@ -193,7 +231,7 @@ public abstract class MachineContract<
       Visit visit = new Visit("alice", Duration.ofMillis(chance.between(1, 50)));
       return chance.oneIn(3)
           ? Call.read(false, machine -> machine.visits("alice"))
-          : Call.inSession(true, Visit.CODEC, visit, count -> count);
+          : Call.inSession(true, Visit.CODEC, visit, this::observe);
     }
 
     @Override
