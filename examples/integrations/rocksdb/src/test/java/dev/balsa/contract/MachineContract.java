@@ -167,32 +167,35 @@ public abstract class MachineContract<
   @Test
   @Tag("slow")
   void makesLinearizableProgressUnderMixedFaults() {
-    simulate(Faults.swarm(), 3);
+    // The simulator paces these clients at six calls a second, and under 300 count as vacuous.
+    simulate(Faults.swarm(), Duration.ofSeconds(60));
   }
 
   @Test
   @Tag("slow")
   void makesLinearizableProgressUnderDatabaseFaults() {
-    simulate(Profile.named("durable").faults(), 1);
+    simulate(Profile.named("durable").faults(), Duration.ofSeconds(20));
   }
 
   /**
-   * Goes on beyond the seeds until each situation has occurred, because a change to the simulator
-   * changes what a seed draws. Run more with -Dseeds=N.
+   * Runs seeds until each situation has occurred, because a change to the simulator changes what a
+   * seed draws. Run more with -Dseeds=N.
    */
-  private void simulate(Faults faults, int seeds) {
-    int least = Integer.getInteger("seeds", seeds);
+  private void simulate(Faults faults, Duration duration) {
+    int least = Integer.getInteger("seeds", 1);
     SimulationReport report = SimulationReport.NONE;
     long visits = 0;
-    for (int seed = 0; seed < least || !hasCrashesAndInstalls(report); seed++) {
-      assertThat(seed).as("too few crashes or no install in %s", report).isLessThan(least + 20);
+    for (int seed = 0; seed < least || !hasCoverage(report); seed++) {
+      assertThat(seed)
+          .as("too few calls, crashes or installs in %s", report)
+          .isLessThan(least + 20);
       VisitService service = new VisitService();
       SeedResult result =
           Simulation.of(service)
               .members(3)
               .clients(3)
               .faults(faults)
-              .duration(Duration.ofSeconds(20))
+              .duration(duration)
               .digestEvery(32)
               .run(seed);
       assertThat(result.violation()).as("seed %s", seed).isNull();
@@ -201,14 +204,15 @@ public abstract class MachineContract<
       report = report.plus(result);
     }
     System.out.println(visits + " visits in " + report);
-    // Simulated clients pause and lose replies, so even without faults a seed has about 100.
-    assertThat(visits).isGreaterThan(20 * report.seeds());
+    assertThat(visits).isGreaterThan(duration.toSeconds() * report.seeds());
     assertThat(report.reads()).isGreaterThan(10 * report.seeds());
     assertThat(report.undecided()).isZero();
   }
 
-  private static boolean hasCrashesAndInstalls(SimulationReport report) {
-    return report.crashes() >= 10 && report.marks().containsKey("a snapshot is restored");
+  private static boolean hasCoverage(SimulationReport report) {
+    return report.vacuous() < report.seeds()
+        && report.crashes() >= 10
+        && report.marks().containsKey("a snapshot is restored");
   }
 
   /** The input says whether the call is a visit, or reads the count. */
