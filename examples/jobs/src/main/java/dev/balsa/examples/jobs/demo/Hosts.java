@@ -133,7 +133,7 @@ final class Hosts {
         List.of(
             "-Xms128m",
             "-Xmx256m",
-            "-XX:+UseSerialGC",
+            "-XX:+NeverActAsServerClassMachine",
             "-XX:TieredStopAtLevel=1",
             "-XX:CompileThresholdScaling=5"));
     // SIGKILL skips a JVM's own cleanup, so it must write nothing outside the directory.

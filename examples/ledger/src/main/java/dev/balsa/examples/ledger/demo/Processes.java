@@ -81,7 +81,8 @@ final class Processes implements AutoCloseable {
     }
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+    command.addAll(
+        List.of("-Xmx256m", "-XX:+NeverActAsServerClassMachine", "-XX:TieredStopAtLevel=1"));
     // SIGKILL skips a JVM's own cleanup, so it must write nothing outside the directory.
     command.addAll(List.of("-XX:-UsePerfData", "-Djava.io.tmpdir=" + directory));
     command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp"));
