@@ -18,6 +18,8 @@ import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
@@ -162,27 +164,67 @@ public abstract class MachineContract<
         .stateMachine(machine);
   }
 
-  /** Run more seeds with -Dseeds=N. */
   @Test
   @Tag("slow")
-  void isLinearizableUnderFaults() {
-    SimulationReport report =
-        Simulation.of(new VisitService())
-            .members(3)
-            .clients(3)
-            .faults(Faults.swarm())
-            .duration(Duration.ofSeconds(20))
-            .digestEvery(32)
-            .seeds(Integer.getInteger("seeds", 4))
-            .check();
-    System.out.println(report);
-    assertThat(report.crashes()).isPositive();
+  void makesLinearizableProgressUnderMixedFaults() {
+    // The simulator paces these clients at six calls a second, and under 300 count as vacuous.
+    simulate(Faults.swarm(), Duration.ofSeconds(60));
+  }
+
+  @Test
+  @Tag("slow")
+  void makesLinearizableProgressUnderDatabaseFaults() {
+    simulate(Profile.named("durable").faults(), Duration.ofSeconds(20));
+  }
+
+  /**
+   * Runs seeds until each situation has occurred, because a change to the simulator changes what a
+   * seed draws. Run more with -Dseeds=N.
+   */
+  private void simulate(Faults faults, Duration duration) {
+    int least = Integer.getInteger("seeds", 1);
+    SimulationReport report = SimulationReport.NONE;
+    long visits = 0;
+    for (int seed = 0; seed < least || !hasCoverage(report); seed++) {
+      assertThat(seed)
+          .as("too few calls, crashes or installs in %s", report)
+          .isLessThan(least + 20);
+      VisitService service = new VisitService();
+      SeedResult result =
+          Simulation.of(service)
+              .members(3)
+              .clients(3)
+              .faults(faults)
+              .duration(duration)
+              .digestEvery(32)
+              .run(seed);
+      assertThat(result.violation()).as("seed %s", seed).isNull();
+      assertThat(service.visits).as("visits in seed %s", seed).isPositive();
+      visits += service.visits;
+      report = report.plus(result);
+    }
+    System.out.println(visits + " visits in " + report);
+    assertThat(visits).isGreaterThan(duration.toSeconds() * report.seeds());
+    assertThat(report.reads()).isGreaterThan(10 * report.seeds());
     assertThat(report.undecided()).isZero();
-    assertThat(report.marks()).containsKey("a snapshot is restored");
+  }
+
+  private static boolean hasCoverage(SimulationReport report) {
+    return report.vacuous() < report.seeds()
+        && report.crashes() >= 10
+        && report.marks().containsKey("a snapshot is restored");
   }
 
   /** The input says whether the call is a visit, or reads the count. */
   private final class VisitService implements Service<M, Applied<Long>, Boolean, Long> {
+    /** The highest count that a client got. The report also counts retries and other groups. */
+    long visits;
+
+    private Long observe(Long count) {
+      visits = Math.max(visits, count);
+      return count;
+    }
+
     @Override
     public M machine() {
       return MachineContract.this.machine();
@@ -193,7 +235,7 @@ public abstract class MachineContract<
       Visit visit = new Visit("alice", Duration.ofMillis(chance.between(1, 50)));
       return chance.oneIn(3)
           ? Call.read(false, machine -> machine.visits("alice"))
-          : Call.inSession(true, Visit.CODEC, visit, count -> count);
+          : Call.inSession(true, Visit.CODEC, visit, this::observe);
     }
 
     @Override
