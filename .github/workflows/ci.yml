@@ -34,3 +34,23 @@ jobs:
       # .ci/run fetches Kubernetes, grpcurl and actionlint with it.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run --extended
+
+  # These two jobs have not run yet. So far Windows is tested under Wine, by .ci/windows, and macOS not at all.
+  libraries:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: mvn -B package -Pquick -pl raft-core,raft-storage-wal,raft-transport-netty -am --fail-at-end
+        shell: bash

@@ -69,6 +69,13 @@
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <fileSet>
+      <directory>${project.basedir}/src/windows</directory>
+      <outputDirectory>bin</outputDirectory>
+      <lineEnding>crlf</lineEnding>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
   </fileSets>
 
   <files>
@@ -92,6 +99,11 @@
       <source>${project.basedir}/../../raft-transport-netty/src/main/resources/META-INF/LICENSE-protobuf.txt</source>
       <outputDirectory>licenses</outputDirectory>
       <destName>protobuf.txt</destName>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
+      <source>${project.basedir}/src/balsa-kv.options</source>
+      <outputDirectory>conf</outputDirectory>
       <fileMode>0644</fileMode>
     </file>
     <!-- lib.sh recognizes the archive by this file. -->

@@ -129,7 +129,11 @@ final class LogOpener {
             wal.spares,
             wal.usage.diskBytes(),
             wal.writer.header(),
-            wal.writer.offset())) {
+            wal.writer.offset(),
+            () -> {
+              wal.writer.close();
+              wal.segments.close();
+            })) {
       return false;
     }
     wal.boot(newest);

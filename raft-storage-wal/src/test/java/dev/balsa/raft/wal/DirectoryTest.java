@@ -25,6 +25,8 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What may lie in a log's directory: missing segments, foreign ones, another process's lock. */
@@ -341,6 +343,7 @@ class DirectoryTest {
   @Tag("W26")
   @Tag("W32")
   @Tag("S18")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "POSIX modes; see PortabilityTest")
   void realFilesAreTheirOwnersAndLocked(@TempDir Path parent) throws IOException {
     Path directory = parent.resolve("a").resolve("wal");
     WalConfig real = WalConfig.of(directory).withSegmentBytes(64 << 10);
@@ -366,6 +369,7 @@ class DirectoryTest {
   /** Were it locked under each of its names, closing the second try would release the lock. */
   @Test
   @Tag("W32")
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
   void aDirectoryBehindASymbolicLinkIsTheSameDirectory(@TempDir Path parent) throws IOException {
     Path directory = Files.createDirectory(parent.resolve("disk"));
     Path link = Files.createSymbolicLink(parent.resolve("link"), directory);

@@ -23,6 +23,8 @@ import java.nio.file.Path;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The contract on the operating system's files. */
@@ -114,6 +116,7 @@ class RealWalTest extends LogEngineContract {
 
   /** There may be none when a segment has been made, and its name is to be durable. */
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a directory cannot be opened")
   void theSyncOfALogsDirectoryNeedsNoFileHandle(@TempDir Path own) throws Exception {
     Path locked = Files.createDirectory(own.resolve("log"));
     try (AutoCloseable lock = FileSystem.real().lock(locked.resolve("lock"))) {

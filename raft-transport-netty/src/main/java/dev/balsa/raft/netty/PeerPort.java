@@ -5,6 +5,7 @@ import dev.balsa.raft.netty.address.Address;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.netty.support.ChannelTypes;
 import dev.balsa.raft.netty.support.LimitedLog;
+import dev.balsa.raft.spi.DataFiles;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -31,6 +32,10 @@ final class PeerPort {
       Address bind, EventLoop acceptor, ChannelTypes types, Wiring parts, Incoming accepted)
       throws IOException {
     boolean isUnix = parts.options().hasUnixSockets;
+    if (isUnix && DataFiles.isWindows()) {
+      throw new IOException(
+          "cannot listen on the unix socket " + bind + ": Windows forbids that file name; use TCP");
+    }
     // Null leaves out an option, which a unix socket would not know.
     Boolean withTcp = isUnix ? null : true;
     SocketAddress address;

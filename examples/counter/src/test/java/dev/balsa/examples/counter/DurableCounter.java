@@ -5,14 +5,13 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -80,9 +79,7 @@ class DurableCounter implements DurableStateMachine<Long> {
     Path next = to.resolveSibling("next");
     byte[] bytes = ByteBuffer.allocate(16).putLong(index).putLong(sum).array();
     Files.write(next, bytes, CREATE, WRITE, SYNC);
-    Files.move(next, to, StandardCopyOption.ATOMIC_MOVE);
-    try (FileChannel directory = FileChannel.open(to.getParent())) {
-      directory.force(true);
-    }
+    DataFiles.rename(next, to);
+    DataFiles.syncDirectory(to.getParent());
   }
 }

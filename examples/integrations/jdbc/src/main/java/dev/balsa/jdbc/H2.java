@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -67,7 +67,7 @@ final class H2 extends SqlDatabase {
     try {
       dump(sql, next);
       sync(next);
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      DataFiles.rename(next, file);
     } finally {
       Files.deleteIfExists(next);
     }

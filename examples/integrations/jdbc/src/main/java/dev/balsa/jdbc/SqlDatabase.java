@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -68,9 +67,10 @@ public abstract class SqlDatabase {
 
   /** Never for a file that the database has locked: closing any descriptor drops POSIX locks. */
   static void sync(Path path) throws IOException {
-    var mode = Files.isDirectory(path) ? StandardOpenOption.READ : StandardOpenOption.WRITE;
-    try (FileChannel channel = FileChannel.open(path, mode)) {
-      channel.force(true);
+    if (Files.isDirectory(path)) {
+      DataFiles.syncDirectory(path);
+    } else {
+      DataFiles.sync(path);
     }
   }
 }

@@ -7,10 +7,10 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -231,10 +231,10 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     for (Path file : filesIn(checkpoint)) {
       Path copy = directory.resolve(file.getFileName());
       // The checkpoint must stay as it is, and table files are the only ones that never change.
-      sync(
+      DataFiles.sync(
           file.toString().endsWith(".sst") ? Files.createLink(copy, file) : Files.copy(file, copy));
     }
-    sync(directory);
+    DataFiles.syncDirectory(directory);
     db = RocksDB.open(options, directory.toString());
     commit(index);
     db.flushWal(true);
@@ -285,12 +285,6 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private static List<Path> filesIn(Path directory) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files.toList();
-    }
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
-      channel.force(true);
     }
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.examples.kv.server.ServerCommand;
 import dev.balsa.examples.kv.server.Supervisor;
 import dev.balsa.examples.kv.settings.LogOutputs;
 import java.io.PrintStream;
+import java.nio.file.InvalidPathException;
 import java.security.Security;
 import java.util.Arrays;
 import java.util.List;
@@ -61,7 +62,7 @@ public final class Main {
       sendLogTo(command.logOutputs(), parser);
       config = command.call();
       command.warnings(environment).forEach(LoggerFactory.getLogger(Main.class)::warn);
-    } catch (ParameterException e) {
+    } catch (ParameterException | InvalidPathException e) {
       System.err.println("balsa-kv: " + e.getMessage());
       System.err.println("balsa-kv --help lists the flags");
       System.exit(Ending.MISUSED);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -10,10 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
@@ -73,61 +71,36 @@ final class FileTrees {
         delete(entry);
       }
     }
-    Files.deleteIfExists(path);
+    try {
+      DataFiles.delete(path);
+    } catch (NoSuchFileException expected) {
+      // Already gone.
+    }
   }
 
   /** Creates a directory and its missing parents, durably and for their owner only. */
   static void create(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       create(parent(directory));
-      Files.createDirectories(directory, permissions(directory, "rwx------"));
-      syncDirectory(parent(directory));
+      // The state is as confidential as the log, so access to it must not depend on the umask.
+      DataFiles.createPrivateDirectories(directory);
+      DataFiles.syncDirectory(parent(directory));
     }
   }
 
   /** Opens a file for writing. If it is missing, creates it for its owner only. */
   static FileChannel openForWriting(Path file) throws IOException {
-    return FileChannel.open(
-        file,
-        Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE),
-        permissions(file, "rw-------"));
-  }
-
-  /** The state is as confidential as the log, so access to it must not depend on the umask. */
-  private static FileAttribute<?>[] permissions(Path path, String mode) {
-    if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      return new FileAttribute<?>[0];
-    }
-    return new FileAttribute<?>[] {
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
-    };
+    return DataFiles.openPrivate(file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE));
   }
 
   /** Renames atomically and durably. */
   static void rename(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
-    syncDirectory(parent(to));
+    DataFiles.rename(from, to);
+    DataFiles.syncDirectory(parent(to));
   }
 
   static Path parent(Path path) {
     return Objects.requireNonNull(path.toAbsolutePath().getParent());
-  }
-
-  static void sync(Path file) throws IOException {
-    StandardOpenOption mode =
-        Files.isWritable(file) ? StandardOpenOption.WRITE : StandardOpenOption.READ;
-    try (FileChannel channel = FileChannel.open(file, mode)) {
-      channel.force(true);
-    }
-  }
-
-  static void syncDirectory(Path directory) throws IOException {
-    // Windows and most in-memory file systems cannot open a directory.
-    if (directory.getFileSystem().supportedFileAttributeViews().contains("unix")) {
-      try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
-      }
-    }
   }
 
   static MessageDigest newSha256() {

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -83,10 +84,10 @@ public final class MachineDirectory {
           FileTrees.delete(entry);
         }
       }
-      FileTrees.syncDirectory(path);
+      DataFiles.syncDirectory(path);
       FileTrees.delete(path);
       // A readmitted replica must not find the old database after a power cut.
-      FileTrees.syncDirectory(FileTrees.parent(path));
+      DataFiles.syncDirectory(FileTrees.parent(path));
     }
   }
 
@@ -229,7 +230,7 @@ public final class MachineDirectory {
   void writeIdentity(String identity) throws IOException {
     Path unfinished = path.resolve("identity.new");
     Files.writeString(unfinished, identity + "\n");
-    FileTrees.sync(unfinished);
+    DataFiles.sync(unfinished);
     FileTrees.rename(unfinished, path.resolve(IDENTITY));
   }
 

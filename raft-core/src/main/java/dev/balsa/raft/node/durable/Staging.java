@@ -5,6 +5,7 @@ import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.EOFException;
 import java.io.IOException;
@@ -113,6 +114,9 @@ final class Staging implements TransferSpace.Claim {
    */
   void prepare(@Nullable Path own, long latest) throws IOException {
     requireRunning();
+    if (DataFiles.isWindows()) {
+      WindowsNames.requireValid(files.stream().map(Manifest.Item::name).toList());
+    }
     for (long index : machine.indexes(Stage.STAGING).descendingSet()) {
       if (!Files.exists(directory)) {
         FileTrees.rename(machine.of(Stage.STAGING, index), directory);
@@ -192,7 +196,7 @@ final class Staging implements TransferSpace.Claim {
           // By content: replicas write different files under equal names.
           Manifest.Item match = missing.remove(FileTrees.sha256(candidate, isStopping));
           if (match != null) {
-            FileTrees.sync(candidate);
+            DataFiles.sync(candidate);
             Files.move(candidate, complete(match));
           }
         }
@@ -266,13 +270,13 @@ final class Staging implements TransferSpace.Claim {
         FileTrees.openForWriting(target).close();
       } else if (twin != null) {
         // Not a link: the database may go on to change one of the two.
-        FileTrees.sync(Files.copy(twin, target));
+        DataFiles.sync(Files.copy(twin, target));
       } else {
         Files.move(complete(file), target);
       }
     }
     for (Path parent : parents) {
-      FileTrees.syncDirectory(parent);
+      DataFiles.syncDirectory(parent);
     }
     Path ready = machine.of(Stage.READY, manifest.snapshot().index());
     if (!Files.exists(ready)) {
@@ -347,7 +351,7 @@ final class Staging implements TransferSpace.Claim {
                 + " does not have the SHA-256 that the manifest states; it was corrupted, or"
                 + " changed after the checkpoint was made");
       }
-      FileTrees.sync(partial(item));
+      DataFiles.sync(partial(item));
       Files.move(partial(item), complete(item));
       present[file] = item.size();
       unwritten.addAndGet(-item.size());

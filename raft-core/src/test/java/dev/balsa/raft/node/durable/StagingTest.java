@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -201,6 +202,7 @@ class StagingTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
   void unreadableOwnCheckpointDoesNotPreventTheTransfer() throws IOException {
     Path own = directory("own", Map.of("a", "text"));
     Files.createSymbolicLink(own.resolve("link"), own.resolve("gone"));
@@ -226,6 +228,7 @@ class StagingTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
   void symbolicLinkIsNotServed() throws IOException {
     Path source = directory("source", Map.of("a", "text"));
     Files.createSymbolicLink(source.resolve("link"), source.resolve("a"));

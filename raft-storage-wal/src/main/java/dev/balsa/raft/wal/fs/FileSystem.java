@@ -18,9 +18,8 @@ import java.util.List;
  */
 public interface FileSystem {
   /**
-   * The operating system's files.
-   *
-   * @throws UnsupportedOperationException on Windows, where a directory cannot be synced
+   * The operating system's files. On Windows a directory cannot be synced and an open file cannot
+   * be replaced; see docs/windows.md.
    */
   static FileSystem real() {
     return RealFileSystem.instance();

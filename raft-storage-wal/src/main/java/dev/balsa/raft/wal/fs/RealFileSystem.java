@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.fs;
 
+import dev.balsa.raft.spi.DataFiles;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,30 +17,19 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileOwnerAttributeView;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /** The operating system's files. */
 final class RealFileSystem implements FileSystem {
-  private static final Set<PosixFilePermission> FOR_OTHERS =
-      EnumSet.complementOf(
-          EnumSet.of(
-              PosixFilePermission.OWNER_READ,
-              PosixFilePermission.OWNER_WRITE,
-              PosixFilePermission.OWNER_EXECUTE));
-  private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_DIRECTORY =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------"));
-  private static final FileAttribute<Set<PosixFilePermission>> PRIVATE_FILE =
-      PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+  /** Locks on Windows are mandatory. One beyond the text leaves the file readable. */
+  private static final long LOCK_START = DataFiles.isWindows() ? 1 << 20 : 0;
 
   private static final Set<OpenOption> LOCK_FILE =
       Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -64,20 +54,21 @@ final class RealFileSystem implements FileSystem {
    */
   private final Map<Path, FileChannel> openDirectories = new ConcurrentHashMap<>();
 
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
+
   private RealFileSystem() {}
 
   static FileSystem instance() {
-    requireSyncableDirectories(System.getProperty("os.name", ""));
     return INSTANCE;
   }
 
-  static void requireSyncableDirectories(String operatingSystem) {
-    if (operatingSystem.toLowerCase(Locale.ROOT).startsWith("windows")) {
-      throw new UnsupportedOperationException(
-          "the write-ahead log does not run on "
-              + operatingSystem
-              + ": a directory cannot be synced there, so a file may vanish in a power cut."
-              + " Use Linux or macOS");
+  private void maybeWarnOfWindows() {
+    if (DataFiles.isWindows() && !hasWarned.getAndSet(true)) {
+      LoggerFactory.getLogger(RealFileSystem.class)
+          .warn(
+              "Windows is supported for development and tests only: Java cannot sync a directory"
+                  + " here, so a power loss may undo the creation or renaming of a file. Use Linux"
+                  + " in production; see docs/windows.md");
     }
   }
 
@@ -94,7 +85,7 @@ final class RealFileSystem implements FileSystem {
     }
     if (!Files.isDirectory(directory)) {
       createDirectories(parent);
-      Files.createDirectory(directory, PRIVATE_DIRECTORY);
+      DataFiles.createPrivateDirectories(directory);
       syncDirectory(parent);
       return;
     }
@@ -120,6 +111,10 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
+    if (DataFiles.isWindows()) {
+      // A directory cannot be opened there; rename flushes the file instead.
+      return;
+    }
     FileChannel open = openDirectories.get(directory.toAbsolutePath());
     if (open != null && open.isOpen()) {
       open.force(true);
@@ -134,7 +129,7 @@ final class RealFileSystem implements FileSystem {
   public StorageFile create(Path file) throws IOException {
     Set<OpenOption> options =
         Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
-    return new ChannelFile(FileChannel.open(file, options, PRIVATE_FILE));
+    return new ChannelFile(DataFiles.openPrivate(file, options));
   }
 
   @Override
@@ -183,7 +178,13 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    BusyFiles.retry(
+        () ->
+            Files.move(
+                from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+    if (DataFiles.isWindows()) {
+      BusyFiles.retry(() -> DataFiles.sync(to));
+    }
   }
 
   @Override
@@ -195,6 +196,10 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public void copyOwner(Path model, Path path) throws IOException {
+    if (DataFiles.isWindows()) {
+      // The ACL grants access there, whoever the owner is.
+      return;
+    }
     try {
       Files.getFileAttributeView(path, FileOwnerAttributeView.class, LinkOption.NOFOLLOW_LINKS)
           .setOwner(Files.getOwner(model));
@@ -205,7 +210,7 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public void delete(Path file) throws IOException {
-    Files.delete(file);
+    BusyFiles.retry(() -> DataFiles.delete(file));
   }
 
   @Override
@@ -238,6 +243,7 @@ final class RealFileSystem implements FileSystem {
     }
     if (!isShared) {
       nameHolder(held);
+      maybeWarnOfWindows();
     }
     Path directory = file.toAbsolutePath().getParent();
     keepOpen(directory);
@@ -269,10 +275,10 @@ final class RealFileSystem implements FileSystem {
     FileChannel channel =
         isShared
             ? FileChannel.open(file, StandardOpenOption.READ)
-            : FileChannel.open(file, LOCK_FILE, PRIVATE_FILE);
+            : DataFiles.openPrivate(file, LOCK_FILE);
     boolean isHeld = false;
     try {
-      isHeld = channel.tryLock(0, Long.MAX_VALUE, isShared) != null;
+      isHeld = channel.tryLock(LOCK_START, Long.MAX_VALUE - LOCK_START, isShared) != null;
       return isHeld ? channel : null;
     } finally {
       if (!isHeld) {
@@ -312,12 +318,7 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public boolean isPrivate(Path path) throws IOException {
-    for (PosixFilePermission permission : Files.getPosixFilePermissions(path)) {
-      if (FOR_OTHERS.contains(permission)) {
-        return false;
-      }
-    }
-    return true;
+    return DataFiles.isPrivate(path);
   }
 
   /** A file by its channel. */

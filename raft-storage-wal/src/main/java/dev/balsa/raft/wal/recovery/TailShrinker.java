@@ -10,6 +10,7 @@ import dev.balsa.raft.wal.fs.StorageFile;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.Spares;
 import dev.balsa.raft.wal.segment.WriteSpace;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -41,10 +42,16 @@ public final class TailShrinker {
    * Shrinks the last segment if that is needed and worth the copy.
    *
    * @param usedBytes where its next batch would go
+   * @param openSegments closed before the file is replaced, which Windows requires
    * @return whether the file was replaced; the log must then be read again
    */
   public static boolean maybeShrink(
-      WalConfig config, Spares spares, long logBytes, SegmentHeader last, long usedBytes)
+      WalConfig config,
+      Spares spares,
+      long logBytes,
+      SegmentHeader last,
+      long usedBytes,
+      Closeable openSegments)
       throws IOException {
     long sectors = 16L * last.sectorBytes();
     long bytes =
@@ -71,6 +78,7 @@ public final class TailShrinker {
       }
       return false;
     }
+    openSegments.close();
     files.rename(copy, path);
     files.syncDirectory(config.directory());
     LOG.info(

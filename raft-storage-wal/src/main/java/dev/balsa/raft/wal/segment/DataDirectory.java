@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal.segment;
 
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
@@ -105,8 +106,9 @@ public final class DataDirectory {
   public static void warnIfShared(WalConfig config) throws IOException {
     if (!config.fileSystem().isPrivate(config.directory())) {
       LOG.warn(
-          "Other users may read or write {}: entries are stored in clear. chmod 700 it",
-          config.directory());
+          "Other users may read or write {}: entries are stored in clear. {}",
+          config.directory(),
+          DataFiles.isWindows() ? "Remove their access with icacls" : "chmod 700 it");
     }
   }
 

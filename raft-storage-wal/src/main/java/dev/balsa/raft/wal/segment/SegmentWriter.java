@@ -35,11 +35,15 @@ public final class SegmentWriter {
 
   /** The system's words for ENOSPC and EDQUOT. */
   private static final List<String> NO_ROOM =
-      List.of("No space left on device", "Disk quota exceeded");
+      List.of("No space left on device", "Disk quota exceeded", "not enough space on the disk");
 
   /** The system's words for EIO and EROFS: no room that is made helps against them. */
   private static final List<String> DISK_FAILS =
-      List.of("Input/output error", "Read-only file system");
+      List.of(
+          "Input/output error",
+          "Read-only file system",
+          "I/O device error",
+          "media is write protected");
 
   /** A new log's first segment is short, because the start waits until it is written and read. */
   private static final int FIRST_BYTES = 4 << 20;

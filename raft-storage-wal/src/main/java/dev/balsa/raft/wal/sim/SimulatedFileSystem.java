@@ -280,7 +280,7 @@ public final class SimulatedFileSystem implements FileSystem {
   }
 
   private static Path normal(Path path) {
-    Path absolute = path.toAbsolutePath();
+    Path absolute = SimulatedNames.fromRoot(path);
     // Few paths have "." or ".." in them, and it takes long to find that out name by name.
     return absolute.toString().contains(DOT_NAME) ? absolute.normalize() : absolute;
   }

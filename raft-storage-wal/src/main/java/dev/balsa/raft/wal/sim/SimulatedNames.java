@@ -19,8 +19,19 @@ final class SimulatedNames {
   /** What stands between the names of a path. */
   static final String SEPARATOR = Path.of("").getFileSystem().getSeparator();
 
+  private static final Path ROOT = Path.of(SEPARATOR);
+  private static final Path CURRENT_DRIVE = ROOT.toAbsolutePath();
+
   private final TreeMap<Path, Object> durable = new TreeMap<>();
   private final TreeMap<Path, Object> cached = new TreeMap<>();
+
+  /** The absolute path, but without the current drive, so that "/data" equals itself on Windows. */
+  static Path fromRoot(Path path) {
+    Path absolute = path.toAbsolutePath();
+    return !ROOT.isAbsolute() && absolute.startsWith(CURRENT_DRIVE)
+        ? ROOT.resolve(CURRENT_DRIVE.relativize(absolute))
+        : absolute;
+  }
 
   boolean contains(Path path) {
     return path.getParent() == null || cached.containsKey(path);

@@ -77,6 +77,7 @@ public final class SnapshotFiles implements SnapshotStore {
 
   private final Spares spares;
   private final CorruptSnapshots corrupt;
+  private final ReplacedSnapshots replaced;
 
   /** A store without a log, which has no spare segments to take space from. */
   public SnapshotFiles(WalConfig config) {
@@ -85,6 +86,7 @@ public final class SnapshotFiles implements SnapshotStore {
 
   public SnapshotFiles(WalConfig config, Spares spares, Findings findings) {
     this.corrupt = new CorruptSnapshots(config, findings);
+    this.replaced = new ReplacedSnapshots(config.fileSystem());
     this.spares = spares;
     this.config = config;
     this.fileSystem = config.fileSystem();
@@ -100,7 +102,7 @@ public final class SnapshotFiles implements SnapshotStore {
   public synchronized void open(long cluster) throws IOException {
     clusterId = cluster;
     fileSystem.createDirectories(directory);
-    for (String name : fileSystem.list(directory)) {
+    for (String name : replaced.recover(directory)) {
       Path path = directory.resolve(name);
       boolean useless =
           name.endsWith(BEING_TAKEN) || name.endsWith(BEING_RECEIVED) && !isResumable(path);
@@ -295,7 +297,7 @@ public final class SnapshotFiles implements SnapshotStore {
     Path named = path(header.group(), header.snapshot().id(), FINISHED);
     names.add(named.getFileName().toString());
     corrupt.maybeSetAside(named);
-    fileSystem.rename(sink.path(), named);
+    replaced.replace(directory, sink.path(), named);
     fileSystem.syncDirectory(directory);
     names.remove(sink.path().getFileName().toString());
     verified.remove(named);

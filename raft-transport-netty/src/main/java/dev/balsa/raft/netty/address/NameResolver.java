@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.address;
 
+import dev.balsa.raft.spi.DataFiles;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Inet6Address;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -64,9 +66,17 @@ public final class NameResolver {
   /** The resolver for this JVM. */
   public static NameResolver system() {
     return new NameResolver(
-        Path.of(System.getProperty("jdk.net.hosts.file", "/etc/hosts")),
+        Path.of(System.getProperty("jdk.net.hosts.file", defaultHostsFile())),
         InetAddress::getAllByName,
         System::nanoTime);
+  }
+
+  /** On Windows any user could create /etc/hosts, and so redirect peers. */
+  private static String defaultHostsFile() {
+    return DataFiles.isWindows()
+        ? Objects.requireNonNullElse(System.getenv("SystemRoot"), "C:/Windows")
+            + "/System32/drivers/etc/hosts"
+        : "/etc/hosts";
   }
 
   /** The addresses that the host has now; at least one. Does not block for an IP address. */

@@ -22,8 +22,8 @@ import picocli.CommandLine.Unmatched;
 
 /**
  * The command line of {@code balsa-cluster}. The script sets two system properties: {@code
- * balsa.kv} is the program that runs a member, and {@code balsa.terminal} is true if standard
- * output is a terminal.
+ * balsa.kv} is the program that runs a member (on Windows, a Java argument file), and {@code
+ * balsa.terminal} is true if standard output is a terminal.
  */
 @NullMarked
 @Command(name = "balsa-cluster")

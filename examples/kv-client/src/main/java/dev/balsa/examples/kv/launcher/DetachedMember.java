@@ -40,6 +40,14 @@ final class DetachedMember extends Member {
 
   /** Its pid, if it runs. */
   OptionalLong pid() {
+    if (WindowsProcesses.IS_WINDOWS) {
+      String text = Processes.read(pidFile);
+      int pid = ClusterSettings.number(text.lines().findFirst().orElse(""));
+      return pid > 1
+              && WindowsProcesses.identity(pid, dataDirectory()).filter(text::equals).isPresent()
+          ? OptionalLong.of(pid)
+          : OptionalLong.empty();
+    }
     int pid = ClusterSettings.number(Processes.read(pidFile).strip());
     // A pid file outlives its process, and the pid may have been reused. No signal may be sent
     // unless the process's own arguments show that it serves this data directory.
@@ -106,11 +114,16 @@ final class DetachedMember extends Member {
               + logFile()
               + "; see its permissions, or choose another place with --data-dir");
     }
-    List<String> command =
-        new ArrayList<>(List.of("bash", "-c", DETACH, "detach", logFile().toString(), program));
+    List<String> command = new ArrayList<>();
     // Name and value are separate arguments: that is what pid() looks for.
     flags(initialCluster, joins).forEach(flag -> command.addAll(List.of(flag.split("=", 2))));
     command.addAll(commonFlags);
+    if (WindowsProcesses.IS_WINDOWS) {
+      long pid = WindowsProcesses.start(program, command, logFile());
+      ClusterSettings.replace(pidFile, WindowsProcesses.identity(pid, dataDirectory()).orElse(""));
+      return;
+    }
+    command.addAll(0, List.of("bash", "-c", DETACH, "detach", logFile().toString(), program));
     String pid =
         Processes.run(command)
             .orElseThrow(() -> new LaunchException("cannot start member " + number()));

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Inspects and signals processes by pid. Uses {@code /proc} where it exists and {@code ps}
- * elsewhere. Thread-safe.
+ * Inspects and signals processes by pid. Uses {@code /proc} where it exists and {@code ps} on other
+ * POSIX systems. Thread-safe.
  */
 @NullMarked
 public final class Processes {
@@ -29,6 +29,9 @@ public final class Processes {
 
   /** Sends a signal by its name, such as {@code STOP}, and returns whether that succeeded. */
   public static boolean signal(long pid, String name) {
+    if (WindowsProcesses.IS_WINDOWS) {
+      return WindowsProcesses.signal(pid, name);
+    }
     // The shell's built-in command: minimal systems have no kill program.
     return run(List.of("sh", "-c", "kill -s \"$0\" \"$1\"", name, Long.toString(pid))).isPresent();
   }
@@ -50,6 +53,9 @@ public final class Processes {
   }
 
   private static String state(long pid) {
+    if (WindowsProcesses.IS_WINDOWS) {
+      return ProcessHandle.of(pid).isPresent() ? "R" : "";
+    }
     if (!HAS_PROC) {
       return ps(pid, "state=");
     }

@@ -7,6 +7,7 @@ import dev.balsa.examples.kv.server.InitialCluster;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.wal.LogBackup;
 import dev.balsa.raft.wal.Wal;
@@ -15,11 +16,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
@@ -84,10 +82,8 @@ final class Restoration {
     delete(unfinished);
     try {
       long revision = make(unfinished, source);
-      Files.move(unfinished, directory, StandardCopyOption.ATOMIC_MOVE);
-      try (FileChannel parent = FileChannel.open(directory.getParent(), StandardOpenOption.READ)) {
-        parent.force(true);
-      }
+      DataFiles.rename(unfinished, directory);
+      DataFiles.syncDirectory(directory.getParent());
       return revision;
     } finally {
       delete(unfinished);

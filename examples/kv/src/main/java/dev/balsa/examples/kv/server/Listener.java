@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.membership.Url;
+import dev.balsa.raft.spi.DataFiles;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ServerChannel;
@@ -71,6 +72,11 @@ record Listener(String flag, Url url, SocketAddress address, boolean hasPlaintex
   }
 
   private static SocketAddress freeSocket(String flag, Url url) throws StartException {
+    if (DataFiles.isWindows()) {
+      throw new StartException(
+          "cannot listen on %s (%s): unix sockets are not supported on Windows; use http or https"
+              .formatted(url, flag));
+    }
     UnixDomainSocketAddress address = UnixDomainSocketAddress.of(url.socket());
     Path path = address.getPath();
     try {

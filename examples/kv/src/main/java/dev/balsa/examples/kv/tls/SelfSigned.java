@@ -3,11 +3,10 @@ package dev.balsa.examples.kv.tls;
 
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.netty.tls.CertificatesBuilder;
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
@@ -71,13 +70,7 @@ final class SelfSigned {
     if (fresh == null) {
       return;
     }
-    if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-      Files.createDirectories(
-          directory,
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-    } else {
-      Files.createDirectories(directory);
-    }
+    DataFiles.createPrivateDirectories(directory);
     write(key, fresh.keyPem());
     write(certificate, fresh.certificatePem());
     unsaved = null;
@@ -86,6 +79,6 @@ final class SelfSigned {
   /** A temporary file is owner-only from the start. */
   private void write(Path file, String text) throws IOException {
     Path next = Files.writeString(Files.createTempFile(directory, "new", ".tmp"), text);
-    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+    DataFiles.rename(next, file);
   }
 }

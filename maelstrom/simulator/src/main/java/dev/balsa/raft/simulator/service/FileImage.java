@@ -70,10 +70,15 @@ public final class FileImage {
       if (Files.isDirectory(file)) {
         files.put(directory.relativize(file), null);
       } else if (!isNamed(file, INFO_LOG) && !isWalIndex(file)) {
-        files.put(directory.relativize(file), Files.readAllBytes(file));
+        files.put(directory.relativize(file), isLock(file) ? NO_BYTES : Files.readAllBytes(file));
       }
     }
     return new FileImage(files);
+  }
+
+  /** On Windows, RocksDB opens this file exclusively. */
+  private static boolean isLock(Path file) throws IOException {
+    return file.endsWith("LOCK") && Files.size(file) == 0;
   }
 
   private static boolean isNamed(Path file, Pattern pattern) {

@@ -1,0 +1,12 @@
+@echo off
+rem SPDX-License-Identifier: Apache-2.0
+rem A node that Maelstrom drives by messages on its standard input and output.
+setlocal DisableDelayedExpansion
+call "%~dp0lib.cmd"
+if errorlevel 1 exit /b 1
+if "%~1"=="--version" (
+  echo maelstrom-node %BALSA_VERSION%
+  exit /b 0
+)
+"%BALSA_JAVA%" -XX:TieredStopAtLevel=1 -Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=error %BALSA_JAVA_OPTS% -cp "%BALSA_ROOT%\lib\*" dev.balsa.raft.maelstrom.Main %*
+exit /b %errorlevel%
