@@ -154,6 +154,10 @@ final class RealFileSystem implements FileSystem {
 
   @Override
   public boolean zeroUncached(Path file, long bytes) {
+    if (DataFiles.isWindows()) {
+      // For direct I/O the JDK opens a second handle there, which could block a later rename.
+      return false;
+    }
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE, directIo())) {
       ByteBuffer zeros = ALIGNED_ZEROS.duplicate();
       for (long at = 0; at < bytes; at += zeros.limit()) {
