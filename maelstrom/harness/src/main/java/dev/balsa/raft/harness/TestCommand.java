@@ -7,6 +7,7 @@ import dev.balsa.raft.harness.network.Latency;
 import dev.balsa.raft.harness.plan.Plan;
 import dev.balsa.raft.harness.plan.Subject;
 import dev.balsa.raft.harness.report.Results;
+import dev.balsa.raft.harness.report.Store;
 import dev.balsa.raft.harness.service.Services;
 import dev.balsa.raft.harness.workload.Consistency;
 import dev.balsa.raft.harness.workload.Settings;
@@ -208,7 +209,7 @@ abstract class TestCommand implements Callable<Integer> {
       results.report().toPrettyString().lines().map(Json::printable).forEach(out::println);
       results.reasons().forEach(reason -> out.println("maelstrom: " + reason));
       out.println(results.summary());
-      out.println(store.resolve(workload()).resolve("latest").toAbsolutePath());
+      out.println(Store.latest(store, workload()).toAbsolutePath());
       out.flush();
       if (results.verdict() != Verdict.VALID) {
         return results.verdict() == Verdict.INVALID ? 1 : UNKNOWN;

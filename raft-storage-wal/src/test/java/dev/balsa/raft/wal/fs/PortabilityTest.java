@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.AclEntry;
+import java.nio.file.attribute.AclFileAttributeView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -70,6 +72,22 @@ class PortabilityTest {
       assertThat(Files.readString(root.resolve("a/log/lock")))
           .isEqualTo("process " + ProcessHandle.current().pid() + "\n");
     }
+  }
+
+  @Test
+  void directoryThatOthersMayReadIsNotPrivate() throws IOException {
+    Path shared = root.resolve("shared");
+    DataFiles.createPrivateDirectories(shared);
+    if (DataFiles.isWindows()) {
+      var view = Files.getFileAttributeView(shared, AclFileAttributeView.class);
+      var everyone =
+          root.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("Everyone");
+      view.setAcl(
+          List.of(AclEntry.newBuilder(view.getAcl().get(0)).setPrincipal(everyone).build()));
+    } else {
+      assertThat(shared.toFile().setReadable(true, false)).isTrue();
+    }
+    assertThat(DataFiles.isPrivate(shared)).isFalse();
   }
 
   @Test

@@ -26,6 +26,9 @@ public final class Store {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS");
 
+  /** Windows lets only privileged users create symbolic links. */
+  private static final boolean HAS_LINKS = !System.getProperty("os.name", "").startsWith("Windows");
+
   private final Path directory;
 
   private Store(Path directory) {
@@ -36,10 +39,17 @@ public final class Store {
   public static Store create(Path store, String workload) throws IOException {
     Path all = Files.createDirectories(store.toAbsolutePath().resolve(workload));
     Path directory = Files.createDirectory(all.resolve(TIME.format(LocalDateTime.now())));
-    link(all.resolve("latest"), directory);
-    link(all.resolveSibling("latest"), directory);
-    link(all.resolveSibling("current"), directory);
+    if (HAS_LINKS) {
+      link(all.resolve("latest"), directory);
+      link(all.resolveSibling("latest"), directory);
+      link(all.resolveSibling("current"), directory);
+    }
     return new Store(directory);
+  }
+
+  /** The link to the last test of a workload; without links, the directory of all its tests. */
+  public static Path latest(Path store, String workload) {
+    return store.resolve(workload).resolve(HAS_LINKS ? "latest" : "");
   }
 
   /** Replaces the link atomically, because several tests can share a store. */
