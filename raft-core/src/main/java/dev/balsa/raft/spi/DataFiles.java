@@ -3,6 +3,7 @@ package dev.balsa.raft.spi;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -66,6 +67,16 @@ public final class DataFiles {
     return new FileAttribute<?>[] {
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
     };
+  }
+
+  /** How many bytes this process can still write to the volume of an existing directory. */
+  public static long usableBytes(Path directory) throws IOException {
+    // A FileStore needs the volume's label, which some virtual drives on Windows do not report.
+    return IS_WINDOWS
+            && directory.getFileSystem().equals(FileSystems.getDefault())
+            && directory.toFile().getTotalSpace() > 0
+        ? directory.toFile().getUsableSpace()
+        : Files.getFileStore(directory).getUsableSpace();
   }
 
   /** Whether only the owner and the system's administrators have access to a file or directory. */

@@ -111,7 +111,7 @@ class RealWalTest extends LogEngineContract {
   void whatIsSetAsideForRootIsNotFree() throws IOException {
     // Others write to the same disk meanwhile.
     assertThat(FileSystem.real().freeBytes(directory))
-        .isCloseTo(Files.getFileStore(directory).getUsableSpace(), within(1L << 30));
+        .isCloseTo(directory.toFile().getUsableSpace(), within(1L << 30));
   }
 
   /** There may be none when a segment has been made, and its name is to be durable. */

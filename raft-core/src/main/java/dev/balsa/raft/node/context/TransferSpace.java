@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +32,7 @@ public final class TransferSpace {
     claims.removeIf(other -> other.unwrittenBytes() == 0);
     // Summed first: bytes that are written in between then count twice, rather than not at all.
     long reserved = reservedBytes();
-    long free = Files.getFileStore(directory).getUsableSpace();
+    long free = DataFiles.usableBytes(directory);
     long needed = claim.unwrittenBytes();
     // The log may be on this disk, and transfers that cannot all end would only fill it.
     if (needed > free - reserved) {

@@ -89,7 +89,7 @@ class StagingTest {
 
   /** Announces a file that takes most of the free space; none of it is written. */
   private Staging largeTransfer(long group, AtomicBoolean isStopping) throws IOException {
-    long size = Files.getFileStore(root).getUsableSpace() / 10 * 7;
+    long size = root.toFile().getUsableSpace() / 10 * 7;
     Manifest manifest = listing(new Manifest.Item("a", size, HASH));
     Staging staging =
         new Staging(new MachineDirectory(root, group), manifest, meters, space, isStopping::get);

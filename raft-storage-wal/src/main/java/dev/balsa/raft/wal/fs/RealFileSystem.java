@@ -305,6 +305,9 @@ final class RealFileSystem implements FileSystem {
   @Override
   public long freeBytes(Path directory) {
     try {
+      if (DataFiles.isWindows()) {
+        return DataFiles.usableBytes(directory);
+      }
       // Without what is set aside for root: others cannot write there, and root should not.
       FileStore store = Files.getFileStore(directory);
       // Some FUSE and network file systems report no sizes at all.

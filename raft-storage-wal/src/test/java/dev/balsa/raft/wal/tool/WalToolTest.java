@@ -130,7 +130,7 @@ class WalToolTest {
     Map<Path, String> before = contents();
     int status = WalTool.run(new PrintWriter(printed), new PrintWriter(errors), arguments);
     assertThat(contents()).isEqualTo(before);
-    out = printed.toString();
+    out = printed.toString().replace(System.lineSeparator(), "\n");
     err = errors.toString();
     return status;
   }
