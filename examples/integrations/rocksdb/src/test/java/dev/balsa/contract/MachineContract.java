@@ -21,6 +21,7 @@ import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -59,7 +60,7 @@ public abstract class MachineContract<
 
   @Test
   void closeKeepsFlushedBatchesAndDiscardsThePendingOne() throws Exception {
-    MachineContext context = context("it's a ?b=%41#");
+    MachineContext context = context(DataFiles.isWindows() ? "it's a b=%41#" : "it's a ?b=%41#");
     try (M machine = machine()) {
       assertThat(machine.open(context)).isZero();
       apply(machine, ALICE);
@@ -91,7 +92,7 @@ public abstract class MachineContract<
 
   @Test
   void aCheckpointOmitsLaterBatchesAndCanBeInstalledAgain() throws Exception {
-    Path files = root.resolve("it's a ?b=%41#");
+    Path files = root.resolve(DataFiles.isWindows() ? "it's a b=%41#" : "it's a ?b=%41#");
     try (M source = machine();
         M target = machine()) {
       source.open(context("source"));

@@ -6,6 +6,7 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.spi.DataFiles;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -70,7 +71,9 @@ public final class Trace {
 
   /** Notes an event that its text describes in full. */
   public void note(String what, long member, String detail) {
-    note(what, member, detail.hashCode(), detail);
+    // The text may name a file, and a seed has the same hash on every system.
+    String portable = DataFiles.isWindows() ? detail.replace('\\', '/') : detail;
+    note(what, member, portable.hashCode(), detail);
   }
 
   /** How many events there were. */
