@@ -4,6 +4,7 @@ package dev.balsa.raft.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.planted.ScenarioTags;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class ArchitecturePageTest {
             .filter(file -> file.toString().endsWith(".java") && file.getParent() != null)
             .forEach(
                 file -> {
-                  packages.add(file.getParent().toString().replace('/', '.'));
+                  packages.add(file.getParent().toString().replace(File.separatorChar, '.'));
                   classes.add(file.getFileName().toString().replace(".java", ""));
                 });
       }

@@ -39,7 +39,7 @@ public final class ScenarioTags {
     for (String module : MODULES) {
       try (Stream<Path> files = Files.walk(root().resolve(module))) {
         files
-            .filter(file -> file.toString().contains("src/test/java"))
+            .filter(file -> file.toString().replace('\\', '/').contains("src/test/java"))
             .filter(file -> file.toString().endsWith(".java"))
             .forEach(file -> addTags(file, found));
       } catch (IOException e) {

@@ -160,7 +160,7 @@ class FailingDiskTest {
         });
     assertThatThrownBy(() -> wal.write(append(2)))
         .isInstanceOf(WalException.class)
-        .hasMessageContaining("/wal")
+        .hasMessageContaining(config.directory().toString())
         .hasMessageContaining("Input/output error");
     disk.observe(null);
     for (int again = 0; again < 3; again++) {

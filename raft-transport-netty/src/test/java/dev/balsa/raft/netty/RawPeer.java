@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.netty.proto.Wire;
+import dev.balsa.raft.spi.DataFiles;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -43,7 +44,11 @@ final class RawPeer implements AutoCloseable {
       out.write(bytes);
     } catch (SocketException e) {
       // It has hung up, perhaps as it should: the test finds out when it reads.
-      assertThat(e).hasMessageMatching("Broken pipe|Connection reset.*");
+      assertThat(e)
+          .hasMessageMatching(
+              DataFiles.isWindows()
+                  ? ".*(reset|abort|forcibly closed).*"
+                  : "Broken pipe|Connection reset.*");
     }
     return this;
   }

@@ -231,8 +231,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     for (Path file : filesIn(checkpoint)) {
       Path copy = directory.resolve(file.getFileName());
       // The checkpoint must stay as it is, and table files are the only ones that never change.
-      DataFiles.sync(
-          file.toString().endsWith(".sst") ? Files.createLink(copy, file) : Files.copy(file, copy));
+      // On Windows an open link can keep the checkpoint from being renamed or deleted.
+      boolean links = file.toString().endsWith(".sst") && !DataFiles.isWindows();
+      DataFiles.sync(links ? Files.createLink(copy, file) : Files.copy(file, copy));
     }
     DataFiles.syncDirectory(directory);
     db = RocksDB.open(options, directory.toString());

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -154,7 +155,15 @@ final class Staging implements TransferSpace.Claim {
         requireRunning();
         LOG.info("not all files in {} can be reused: {}", source, e.toString());
       }
-      FileTrees.delete(source);
+      try {
+        FileTrees.delete(source);
+      } catch (DirectoryNotEmptyException e) {
+        // On Windows a deleted link may remain while the database has the file open.
+        if (!DataFiles.isWindows()) {
+          throw e;
+        }
+        LOG.info("{} is in use; the next start deletes it", source);
+      }
     }
     survey();
     return true;
