@@ -23,6 +23,7 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
@@ -61,7 +62,7 @@ public abstract class MachineContract<
 
   @Test
   void closeKeepsFlushedBatchesAndDiscardsThePendingOne() throws Exception {
-    MachineContext context = context("it's a ?b=%41#");
+    MachineContext context = context(DataFiles.isWindows() ? "it's a b=%41#" : "it's a ?b=%41#");
     try (M machine = machine()) {
       assertThat(machine.open(context)).isZero();
       apply(machine, ALICE);
@@ -93,7 +94,7 @@ public abstract class MachineContract<
 
   @Test
   void aCheckpointOmitsLaterBatchesAndCanBeInstalledAgain() throws Exception {
-    Path files = root.resolve("it's a ?b=%41#");
+    Path files = root.resolve(DataFiles.isWindows() ? "it's a b=%41#" : "it's a ?b=%41#");
     try (M source = machine();
         M target = machine()) {
       source.open(context("source"));

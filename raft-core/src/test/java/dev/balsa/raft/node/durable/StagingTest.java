@@ -25,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,7 +89,7 @@ class StagingTest {
 
   /** Announces a file that takes most of the free space; none of it is written. */
   private Staging largeTransfer(long group, AtomicBoolean isStopping) throws IOException {
-    long size = Files.getFileStore(root).getUsableSpace() / 10 * 7;
+    long size = root.toFile().getUsableSpace() / 10 * 7;
     Manifest manifest = listing(new Manifest.Item("a", size, HASH));
     Staging staging =
         new Staging(new MachineDirectory(root, group), manifest, meters, space, isStopping::get);
@@ -201,6 +202,7 @@ class StagingTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
   void unreadableOwnCheckpointDoesNotPreventTheTransfer() throws IOException {
     Path own = directory("own", Map.of("a", "text"));
     Files.createSymbolicLink(own.resolve("link"), own.resolve("gone"));
@@ -226,6 +228,7 @@ class StagingTest {
   }
 
   @Test
+  @DisabledOnOs(value = OS.WINDOWS, disabledReason = "symbolic links need a privilege")
   void symbolicLinkIsNotServed() throws IOException {
     Path source = directory("source", Map.of("a", "text"));
     Files.createSymbolicLink(source.resolve("link"), source.resolve("a"));
