@@ -108,6 +108,7 @@
             <include>dev/balsa/raft/membership/*</include>
             <include>dev/balsa/raft/message/*</include>
             <include>dev/balsa/raft/model/*</include>
+            <include>dev/balsa/raft/lease/*</include>
             <include>dev/balsa/raft/quorum/*</include>
             <include>dev/balsa/raft/state/*</include>
             <include>dev/balsa/raft/trace/*</include>
