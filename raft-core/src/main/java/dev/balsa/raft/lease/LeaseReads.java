@@ -4,7 +4,7 @@ package dev.balsa.raft.lease;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A group's settings for lease reads. They are part of its replicated {@link Membership}.
+ * A group's settings for lease reads. They are part of its replicated {@code Membership}.
  * Immutable.
  *
  * <p>Lease reads are linearizable only while every member's monotonic clock runs at the rate of
