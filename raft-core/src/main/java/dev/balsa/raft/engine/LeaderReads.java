@@ -79,6 +79,17 @@ final class LeaderReads {
     }
   }
 
+  /**
+   * Refuses the reads of peers while this leader waits for an old lease; they ask again. A follower
+   * that received heartbeats but no answers would assume a one-way link and refuse its clients.
+   */
+  void maybeAskPeersToRetry() {
+    if (lease.isWaiting() && queue.hasWaiting()) {
+      Refusal refusal = raft.refusal(Refusal.Reason.NO_COMMIT_IN_TERM);
+      queue.takeWaitingOfPeers().forEach(read -> answer(read, 0, refusal));
+    }
+  }
+
   /** The number of the latest round, 0 before the first. */
   long lastRound() {
     return queue.lastRound();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -78,6 +79,28 @@ class LeaseReadsTest {
     leader.held.clear();
     cluster.tickUntilDone(read);
     assertThat(read).isCompletedWithValue(List.of("a"));
+  }
+
+  @Test
+  void followersRefuseNothingWhileTheNewLeaderWaits() {
+    cluster.crash(leader.id);
+    long next = cluster.leader().id;
+    TestMember follower =
+        cluster.all().stream()
+            .filter(each -> each.id != leader.id && each.id != next)
+            .findFirst()
+            .orElseThrow();
+    List<CompletableFuture<?>> requests = new ArrayList<>();
+    for (int i = 0; i < 30; i++) {
+      requests.add(read(follower));
+      cluster.tick(1);
+    }
+    requests.add(write(follower, "a"));
+    assertThat(requests).noneMatch(CompletableFuture::isDone);
+
+    cluster.tick(10);
+
+    assertThat(requests).allSatisfy(request -> assertThat(request).isCompleted());
   }
 
   @Test

@@ -39,7 +39,7 @@ public final class FoundingLevel implements GroupPart {
   private static final List<String> FEATURES =
       List.of(
           "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, log compaction for durable state machines",
-          "exact expiry of idempotency keys and sessions, replicated time, application versions");
+          "exact expiry of idempotency keys and sessions, replicated time, application versions, lease reads");
 
   private final HostContext context;
   private final PeerDirectory peers;

@@ -104,6 +104,11 @@ final class Exclusions {
         || kind == PeerViolation.Kind.IMPOSSIBLE_ACKNOWLEDGEMENT;
   }
 
+  /** Only a new leader that waits for a lease refuses a read for this reason. */
+  static boolean isRare(Asked asked, Reason reason) {
+    return asked == Asked.READ && reason == Reason.NO_COMMIT_IN_TERM;
+  }
+
   /** A leader was a candidate before, and is a follower afterwards. */
   static boolean excludes(RoleType from, RoleType to) {
     return from == RoleType.LEADER
@@ -140,7 +145,12 @@ final class Exclusions {
           case READ ->
               // Ten thousand could wait in a core; a host asks for one at a time, for all of its
               // reads.
-              List.of(Reason.NOT_LEADER, Reason.LEADER_CHANGED, Reason.TIMED_OUT, Reason.RESTORING);
+              List.of(
+                  Reason.NOT_LEADER,
+                  Reason.LEADER_CHANGED,
+                  Reason.TIMED_OUT,
+                  Reason.RESTORING,
+                  Reason.NO_COMMIT_IN_TERM);
           case TRANSFER -> List.of(Reason.NOT_LEADER, Reason.NO_LEADER, Reason.NOT_A_MEMBER);
         };
     return !possible.contains(reason);

@@ -121,6 +121,9 @@ public final class Marks {
       for (Refusal.Reason reason : Refusal.Reason.values()) {
         String name = words(asked) + " refused for " + words(reason);
         names.add(exclude(Exclusions.excludes(asked, reason), name));
+        if (Exclusions.isRare(asked, reason)) {
+          RARE.add(name);
+        }
       }
     }
     for (Operation operation : Operation.values()) {
