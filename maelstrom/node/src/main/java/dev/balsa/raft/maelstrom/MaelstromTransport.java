@@ -8,6 +8,7 @@ import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageCodec;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries messages between members over Maelstrom's network. A frame is what it is over TCP, as
- * text in a body; there are no connections, and so no handshakes: whom Maelstrom names, it is.
+ * text in a body; there are no connections, and Maelstrom names the sender. Lease reads need the
+ * feature level from a handshake, so with them every body carries one.
  */
 final class MaelstromTransport implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(MaelstromTransport.class);
@@ -36,9 +38,13 @@ final class MaelstromTransport implements Transport {
   private final MessageCodec codec = new ProtobufMessageCodec();
   private final Map<Long, String> peers = new ConcurrentHashMap<>();
   private final SnapshotTransfers snapshots;
+  private final boolean sendsHandshakes;
+  private final Map<MemberId, Long> acceptedBootEpochs = new ConcurrentHashMap<>();
+  private volatile LogIdentity identity;
   private volatile Listener listener;
 
-  MaelstromTransport(String self, Lines lines) {
+  MaelstromTransport(String self, Lines lines, boolean sendsHandshakes) {
+    this.sendsHandshakes = sendsHandshakes;
     this.self = self;
     this.lines = lines;
     this.snapshots = new SnapshotTransfers(this::sendBody);
@@ -46,6 +52,7 @@ final class MaelstromTransport implements Transport {
 
   @Override
   public void start(LogIdentity identity, Listener listener) {
+    this.identity = identity;
     this.listener = listener;
     snapshots.start(listener);
   }
@@ -66,7 +73,11 @@ final class MaelstromTransport implements Transport {
     if (peer != null) {
       // Whoever draws or counts what is said sees more than frames.
       String type = TYPE + message.type().name().toLowerCase(Locale.ROOT);
-      sendBody(peer, Json.body(type).put("frame", encode(group, message)));
+      ObjectNode body = Json.body(type).put("frame", encode(group, message));
+      if (sendsHandshakes) {
+        body.put("boot_epoch", identity.bootEpoch()).put("feature_level", listener.featureLevel());
+      }
+      sendBody(peer, body);
     }
   }
 
@@ -104,10 +115,28 @@ final class MaelstromTransport implements Transport {
     try {
       byte[] frame = Base64.getDecoder().decode(message.body().path("frame").asText());
       MessageCodec.Envelope envelope = codec.decode(ByteBuffer.wrap(frame));
-      listener.onMessage(envelope.group(), envelope.message());
+      if (acceptHandshake(message, envelope.message().route().from())) {
+        listener.onMessage(envelope.group(), envelope.message());
+      }
     } catch (IllegalArgumentException | MalformedMessageException e) {
       LOG.warn("a frame of {} is dropped: {}", message.source(), e.getMessage());
     }
+  }
+
+  /** Reports the handshake of each start of a peer once; false if the member refuses it. */
+  private boolean acceptHandshake(Envelope message, MemberId from) {
+    long bootEpoch = message.body().path("boot_epoch").asLong();
+    if (bootEpoch > acceptedBootEpochs.getOrDefault(from, 0L)) {
+      int level = message.body().path("feature_level").asInt();
+      Handshake handshake =
+          new Handshake(
+              identity.clusterId(), from, identity.member(), bootEpoch, 0, message.source(), level);
+      if (listener.onHandshake(handshake) != null) {
+        return false;
+      }
+      acceptedBootEpochs.put(from, bootEpoch);
+    }
+    return true;
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.maelstrom;
 
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.maelstrom.wire.MalformedLineException;
@@ -66,15 +67,18 @@ public final class Main {
 
   /** The node's data outlives the process only if BALSA_DATA_DIR says where to keep it. */
   private static Node newNode(Lines lines) throws IOException {
+    LeaseReads leases = Member.leaseReads(System.getenv("BALSA_LEASE_MILLIS"));
     String named = System.getenv("BALSA_DATA_DIR");
     if (named != null && !named.isEmpty()) {
-      return new Node(lines, FileSystem.real(), Path.of(named), Member.PATIENCE, Main::stop);
+      return new Node(
+          lines, FileSystem.real(), Path.of(named), Member.PATIENCE, leases, Main::stop);
     }
     Path temporary = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
     if (!Files.isWritable(temporary)) {
       throw new IOException("cannot write to " + temporary + "; set BALSA_DATA_DIR");
     }
     Path directory = temporary.resolve("maelstrom-node");
-    return new Node(lines, new UnlinkedFiles(temporary), directory, Member.PATIENCE, Main::stop);
+    return new Node(
+        lines, new UnlinkedFiles(temporary), directory, Member.PATIENCE, leases, Main::stop);
   }
 }

@@ -81,15 +81,15 @@ final class Member implements AutoCloseable {
    * <p>The log's segments are small: five nodes write theirs ahead at once when they start, and a
    * disk that is full has to be felt within a test.
    */
-  static Member start(String self, PeerNames peers, Path directory, FileSystem disk, Lines lines)
+  static Member start(
+      String self, PeerNames peers, Path directory, FileSystem disk, Lines lines, LeaseReads leases)
       throws IOException {
-    LeaseReads leases = leaseReads(System.getenv("BALSA_LEASE_MILLIS"));
     long id = peers.idOf(self);
     Members members = peers.members();
     WalConfig config = WalConfig.of(directory).withFileSystem(disk).withSegmentBytes(SEGMENT_BYTES);
     Wal wal = Wal.openOrFormat(config, members.clusterId("maelstrom"), id, new SecureRandom());
     LogIdentity identity = wal.identity();
-    MaelstromTransport transport = new MaelstromTransport(self, lines);
+    MaelstromTransport transport = new MaelstromTransport(self, lines, leases.isOn());
     Database database = new Database();
     RaftNode<ObjectNode> raft =
         RaftNode.<ObjectNode>builder()

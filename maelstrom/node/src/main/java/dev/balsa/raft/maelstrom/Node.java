@@ -3,6 +3,7 @@ package dev.balsa.raft.maelstrom;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.machine.Database;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.ErrorCode;
@@ -45,6 +46,7 @@ final class Node implements AutoCloseable {
   private final Queue<Envelope> held = new ArrayDeque<>();
   private final TroubledDisk disk;
   private final Duration leaderWait;
+  private final LeaseReads leases;
   private PeerNames peers;
   private Member member;
   private boolean toldOfTopology;
@@ -58,9 +60,11 @@ final class Node implements AutoCloseable {
       FileSystem files,
       Path dataDirectory,
       Duration leaderWait,
+      LeaseReads leases,
       Consumer<Throwable> onBroken) {
     this.disk = new TroubledDisk(files);
     this.leaderWait = leaderWait;
+    this.leases = leases;
     this.lines = lines;
     this.dataDirectory = dataDirectory;
     this.onBroken = onBroken;
@@ -96,7 +100,7 @@ final class Node implements AutoCloseable {
     boolean isNew = member == null && disk.list(dataDirectory).isEmpty();
     if (member == null) {
       this.peers = peers;
-      member = Member.start(self, peers, dataDirectory, disk, lines);
+      member = Member.start(self, peers, dataDirectory, disk, lines, leases);
       member
           .terminated()
           .exceptionally(

@@ -2,6 +2,7 @@
 package dev.balsa.raft.maelstrom;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.maelstrom.wire.Lines;
@@ -33,6 +34,7 @@ final class LocalNetwork {
   private final Map<String, Place> places = new ConcurrentHashMap<>();
   private final LinkedBlockingQueue<Envelope> answers = new LinkedBlockingQueue<>();
   private volatile Predicate<Envelope> isLost = message -> false;
+  private LeaseReads leases = LeaseReads.OFF;
   private int lastMessage;
 
   /** A node, its input, and what writes its output. */
@@ -46,6 +48,11 @@ final class LocalNetwork {
   /** From now on such messages do not arrive. */
   void lose(Predicate<Envelope> which) {
     isLost = which;
+  }
+
+  /** Applies to the nodes that start later. */
+  void useLeases(LeaseReads settings) {
+    leases = settings;
   }
 
   /** Starts a node, and tells it who it is. */
@@ -71,6 +78,7 @@ final class LocalNetwork {
             files,
             directory.resolve(name),
             leaderWait,
+            leases,
             cause -> {
               throw new AssertionError(cause);
             });

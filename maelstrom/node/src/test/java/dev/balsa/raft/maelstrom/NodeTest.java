@@ -2,14 +2,17 @@
 package dev.balsa.raft.maelstrom;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.wire.Json;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -152,5 +155,42 @@ class NodeTest {
     ObjectNode answer = network.ask("n9", init);
     assertThat(answer.path("code").asInt()).isEqualTo(12);
     assertThat(answer.path("text").asText()).isEqualTo("the node n9 is none of [n0, n1]");
+  }
+
+  @Test
+  void withLeasesALeaderReadsWithoutItsPeers() throws Exception {
+    network.useLeases(Member.leaseReads("2000"));
+    startAll();
+    var leader = new AtomicReference<String>();
+    ObjectNode answer;
+    // The first lease follows several configuration entries.
+    int attempts = 20;
+    do {
+      network.lose(
+          message -> {
+            if (message.type().equals("raft_append_entries")) {
+              leader.set(message.source());
+            }
+            return false;
+          });
+      for (int i = 0; i < 20; i++) {
+        network.askUntilServed("n0", write(1, 5));
+      }
+      network.askUntilServed(leader.get(), read(1));
+      network.lose(MaelstromTransport::carries);
+      answer = network.ask(leader.get(), read(1));
+    } while (!answer.has("value") && --attempts > 0);
+
+    assertThat(answer).isEqualTo(Json.body("read_ok").put("value", 5));
+  }
+
+  @Test
+  void aBadLeaseLengthIsNamed() {
+    assertThat(Member.leaseReads("")).isEqualTo(LeaseReads.OFF);
+    assertThat(Member.leaseReads("0").isOn()).isFalse();
+    for (String bad : new String[] {"1s", "-1", "10001"}) {
+      assertThatThrownBy(() -> Member.leaseReads(bad))
+          .hasMessageContainingAll("BALSA_LEASE_MILLIS", "'" + bad + "'", "10000");
+    }
   }
 }
