@@ -13,11 +13,13 @@ import dev.balsa.raft.wal.inspect.StartForecast;
 import dev.balsa.raft.wal.recovery.Survey;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.SetAside;
+import dev.balsa.raft.wal.snapshot.ReplacedSnapshots;
 import dev.balsa.raft.wal.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 
 /**
@@ -139,13 +141,17 @@ public final class LogInspector {
       files.open(newest);
     }
     List<SnapshotReport> reports = new ArrayList<>();
-    for (String name : config.fileSystem().list(directory)) {
+    List<String> names = config.fileSystem().list(directory);
+    Map<String, String> used = ReplacedSnapshots.finishedFiles(names);
+    for (String name : names) {
       if (SetAside.isName(name)) {
         continue;
       }
       Path path = directory.resolve(name);
-      boolean finished = SnapshotFiles.isFinishedName(name);
-      String problem = finished && newest != null ? files.problemOf(path) : "";
+      String original = ReplacedSnapshots.originalName(name);
+      boolean finished = SnapshotFiles.isFinishedName(original);
+      boolean isUsed = name.equals(used.get(original));
+      String problem = isUsed && newest != null ? files.problemOf(directory.resolve(original)) : "";
       try (var file = config.fileSystem().openForReading(path)) {
         reports.add(new SnapshotReport(path, file.size(), finished, problem));
       }

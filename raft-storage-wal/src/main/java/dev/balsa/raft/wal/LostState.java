@@ -8,6 +8,7 @@ import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.Segment;
 import dev.balsa.raft.wal.segment.SetAside;
 import dev.balsa.raft.wal.segment.StateFile;
+import dev.balsa.raft.wal.snapshot.ReplacedSnapshots;
 import dev.balsa.raft.wal.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LostState {
   private static final Pattern SET_ASIDE =
-      Pattern.compile(SetAside.LOST_PREFIX + "(\\p{XDigit}+)-(.+\\.(wal|snap))\\.old");
+      Pattern.compile(SetAside.LOST_PREFIX + "(\\p{XDigit}+)-(.+\\.(wal|snap|replaced))\\.old");
 
   private LostState() {}
 
@@ -81,7 +82,8 @@ final class LostState {
     for (Path directory : List.of(root, root.resolve(DataDirectory.SNAPSHOTS))) {
       List<String> names = view.list(directory);
       for (String name : names) {
-        if (Segment.isSegmentName(name) || SnapshotFiles.isFinishedName(name)) {
+        if (Segment.isSegmentName(name)
+            || SnapshotFiles.isFinishedName(ReplacedSnapshots.originalName(name))) {
           view.delete(directory.resolve(name));
         }
       }

@@ -18,6 +18,7 @@ import dev.balsa.raft.wal.fs.RehearsalFileSystem;
 import dev.balsa.raft.wal.recovery.IntactRecords;
 import dev.balsa.raft.wal.segment.DataDirectory;
 import dev.balsa.raft.wal.segment.StateFile;
+import dev.balsa.raft.wal.snapshot.ReplacedSnapshots;
 import dev.balsa.raft.wal.snapshot.SnapshotFiles;
 import dev.balsa.raft.wal.snapshot.SnapshotName;
 import java.io.Closeable;
@@ -170,7 +171,8 @@ final class OfflineLog implements Closeable {
 
   private void listSnapshots() throws IOException {
     Path directory = config.directory().resolve(DataDirectory.SNAPSHOTS);
-    for (String name : config.fileSystem().list(directory)) {
+    for (String name :
+        ReplacedSnapshots.finishedFiles(config.fileSystem().list(directory)).keySet()) {
       SnapshotName file = SnapshotName.parse(name);
       if (file != null) {
         snapshotFiles.computeIfAbsent(file.group(), any -> new ArrayList<>()).add(file.id());

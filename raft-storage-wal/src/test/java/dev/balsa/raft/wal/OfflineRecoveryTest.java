@@ -29,6 +29,7 @@ import dev.balsa.raft.wal.segment.FormerClusters;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedCrash;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
+import dev.balsa.raft.wal.snapshot.SnapshotName;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Forcing, moving, comparing and exporting, on the simulated file system. */
 class OfflineRecoveryTest {
@@ -522,5 +525,56 @@ class OfflineRecoveryTest {
     } finally {
       files.observe((operation, path, count) -> {});
     }
+  }
+
+  /** What a crash on Windows leaves between the two renames that replace an open snapshot. */
+  private Path interruptSnapshotReplacement() throws IOException {
+    Path directory = DIRECTORY.resolve("snapshots");
+    String name = files.list(directory).get(0);
+    Path replaced = directory.resolve(name + ".1.replaced");
+    files.rename(directory.resolve(name), replaced);
+    files.syncDirectory(directory);
+    return replaced;
+  }
+
+  @Test
+  void halfReplacedSnapshotIsVerifiedAndOfferedToRepair() throws IOException {
+    var before = SnapshotName.list(config(DIRECTORY));
+    interruptSnapshotReplacement();
+    assertThat(SnapshotName.list(config(DIRECTORY))).hasSize(1).isEqualTo(before);
+    LogInspector inspector = new LogInspector(config(DIRECTORY));
+    assertThat(inspector.inspect().snapshots().get(0).finished()).isTrue();
+    assertThat(inspector.inspect().isClean()).isTrue();
+    flip("snapshot");
+    assertThat(inspector.inspect().isClean()).isFalse();
+  }
+
+  @Test
+  void halfReplacedSnapshotIsKeptWithTheOldLog() throws IOException {
+    String name = interruptSnapshotReplacement().getFileName().toString();
+    recovery().forceMembership();
+    assertThat(state(DIRECTORY, 7)).isEqualTo(ALL);
+    assertThat(files.list(DIRECTORY.resolve("before-recovery-1/snapshots"))).containsExactly(name);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void halfReplacedSnapshotIsRecoveredFromACorruptLog(boolean isSetAside) throws IOException {
+    try (Wal wal = Wal.open(config(DIRECTORY))) {
+      wal.store(DirectoryState.NEW);
+    }
+    interruptSnapshotReplacement();
+    List<Path> segments =
+        files.files().stream().filter(file -> file.toString().endsWith(".wal")).sorted().toList();
+    if (isSetAside) {
+      files.remove(segments.get(0));
+      try (LogEngine empty = Wal.in(config(DIRECTORY), new Random(9)).withRepair().open()) {
+        assertThat(empty.storedGroups()).isEmpty();
+      }
+    } else {
+      segments.forEach(files::remove);
+    }
+    recovery().withDataLossAccepted(true).forceMembership();
+    assertThat(state(DIRECTORY, 7)).startsWith("snapshot");
   }
 }

@@ -117,7 +117,7 @@ public final class DirectorySwap {
     move(
         from.resolve(DataDirectory.SNAPSHOTS),
         to.resolve(DataDirectory.SNAPSHOTS),
-        name -> name.endsWith(".snap") || name.endsWith(".part"));
+        name -> name.endsWith(".snap") || name.endsWith(".part") || name.endsWith(".replaced"));
   }
 
   private void move(Path from, Path to, Predicate<String> isWanted) throws IOException {

@@ -4,22 +4,29 @@ package dev.balsa.raft.wal.snapshot;
 import dev.balsa.raft.wal.fs.FileSystem;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a snapshot that is being read. Windows can rename and delete an open file but not
  * replace it, so there the old file is renamed first. {@link #recover} covers a crash between the
- * steps.
+ * steps; code that reads the directory before that uses {@link #finishedFiles}.
  *
  * <p><b>Threads.</b> Under the lock of {@link SnapshotFiles}.
  */
 @NullMarked
-final class ReplacedSnapshots {
-  private static final Pattern NAME = Pattern.compile("(.*\\.snap)\\.\\d+\\.replaced");
+public final class ReplacedSnapshots {
+  private static final Pattern NAME = Pattern.compile("(.*\\.snap)\\.(\\d{1,18})\\.replaced");
+  private static final Logger LOG = LoggerFactory.getLogger(ReplacedSnapshots.class);
 
   private final FileSystem files;
 
@@ -45,28 +52,64 @@ final class ReplacedSnapshots {
         files.syncDirectory(directory);
         files.rename(from, to);
       } finally {
-        settle(directory, old, to);
+        // After a failed flush the new name may not be durable, so a failure deletes nothing.
+        if (!files.exists(to)) {
+          files.rename(old, to);
+        }
+      }
+      discard(directory, old);
+    }
+  }
+
+  /** The name that a file had before it was replaced; any other name is returned as it is. */
+  public static String originalName(String name) {
+    Matcher parts = NAME.matcher(name);
+    return parts.matches() ? parts.group(1) : name;
+  }
+
+  /** Maps the name of each finished snapshot to the file among these that a start would use. */
+  public static SortedMap<String, String> finishedFiles(List<String> names) {
+    SortedMap<String, String> found = new TreeMap<>();
+    for (String name : names) {
+      if (SnapshotFiles.isFinishedName(originalName(name))) {
+        found.merge(originalName(name), name, (a, b) -> generation(a) > generation(b) ? a : b);
       }
     }
+    return found;
+  }
+
+  private static long generation(String name) {
+    Matcher parts = NAME.matcher(name);
+    return parts.matches() ? Long.parseLong(parts.group(2)) : Long.MAX_VALUE;
   }
 
   /** Finishes or undoes the replacements that a crash interrupted, and lists the directory. */
   List<String> recover(Path directory) throws IOException {
     List<String> names = files.list(directory);
-    List<Matcher> interrupted = names.stream().map(NAME::matcher).filter(Matcher::matches).toList();
-    for (Matcher name : interrupted) {
-      settle(directory, directory.resolve(name.group()), directory.resolve(name.group(1)));
+    List<String> interrupted =
+        names.stream()
+            .filter(NAME.asMatchPredicate())
+            .sorted(Comparator.comparingLong(ReplacedSnapshots::generation).reversed())
+            .toList();
+    for (String name : interrupted) {
+      count = Math.max(count, generation(name));
+      Path named = directory.resolve(originalName(name));
+      if (files.exists(named)) {
+        discard(directory, directory.resolve(name));
+      } else {
+        files.rename(directory.resolve(name), named);
+      }
     }
     return interrupted.isEmpty() ? names : files.list(directory);
   }
 
-  private void settle(Path directory, Path old, Path named) throws IOException {
-    if (files.exists(named)) {
-      // The log may begin with this snapshot, so one of the two files must survive a crash.
-      files.syncDirectory(directory);
+  private void discard(Path directory, Path old) throws IOException {
+    // The log may begin with this snapshot, so one of the two files must survive a crash.
+    files.syncDirectory(directory);
+    try {
       files.delete(old);
-    } else {
-      files.rename(old, named);
+    } catch (FileSystemException e) {
+      LOG.warn("Cannot remove {}; the next start tries again: {}", old, e.toString());
     }
   }
 }

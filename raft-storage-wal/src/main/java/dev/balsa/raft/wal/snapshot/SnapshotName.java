@@ -41,8 +41,9 @@ public record SnapshotName(long group, EntryId id) {
   public static List<StoredSnapshot> list(WalConfig config) throws IOException {
     Path directory = config.directory().resolve(DataDirectory.SNAPSHOTS);
     List<StoredSnapshot> found = new ArrayList<>();
-    for (String name : config.fileSystem().list(directory)) {
-      SnapshotName stated = parse(name);
+    for (String name :
+        ReplacedSnapshots.finishedFiles(config.fileSystem().list(directory)).values()) {
+      SnapshotName stated = parse(ReplacedSnapshots.originalName(name));
       if (stated == null) {
         continue;
       }

@@ -161,4 +161,60 @@ class PortabilityTest {
     assertThatIOException().isThrownBy(() -> DataFiles.syncDirectory(missing));
     assertThatIOException().isThrownBy(() -> FileSystem.real().syncDirectory(missing));
   }
+
+  @Test
+  void replacedSnapshotsThatCannotBeDeletedFailNothingAndTheNewestIsRestored() throws IOException {
+    SimulatedFileSystem disk = new SimulatedFileSystem();
+    Path directory = root.resolve("log/snapshots");
+    try (Wal wal = open("log", disk)) {
+      snapshot(wal, 0);
+    }
+    for (int value = 1; value <= 11; value++) {
+      try (Wal wal = open("log", disk)) {
+        AtomicInteger renames = new AtomicInteger();
+        disk.observe(
+            (operation, path, count) -> {
+              if ((operation == Operation.RENAME && renames.incrementAndGet() == 1)
+                  || (operation == Operation.DELETE && path.toString().endsWith(".replaced"))) {
+                throw new AccessDeniedException(path.toString());
+              }
+            });
+        snapshot(wal, value);
+        assertThat(readAndClose(wal.snapshots().open(1, SNAPSHOT.id()))).isEqualTo(value);
+      }
+    }
+    disk.observe((operation, path, count) -> {});
+    assertThat(disk.list(directory)).hasSize(12);
+    disk.delete(directory.resolve(disk.list(directory).get(0)));
+    try (Wal wal = open("log", disk)) {
+      assertThat(readAndClose(wal.snapshots().open(1, SNAPSHOT.id()))).isEqualTo(10);
+      assertThat(disk.list(directory)).hasSize(1);
+    }
+  }
+
+  @Test
+  void oldSnapshotIsKeptIfTheNewNameCannotBeFlushed() throws IOException {
+    SimulatedFileSystem disk = new SimulatedFileSystem();
+    Path directory = root.resolve("log/snapshots");
+    AtomicInteger renames = new AtomicInteger();
+    try (Wal wal = open("log", disk)) {
+      snapshot(wal, 1);
+      String name = disk.list(directory).get(0);
+      disk.observe(
+          (operation, path, count) -> {
+            int number = operation == Operation.RENAME ? renames.incrementAndGet() : 0;
+            if (number == 1) {
+              throw new AccessDeniedException(path.toString());
+            } else if (number == 3) {
+              disk.rename(
+                  directory.resolve(name.replace(".snap", ".new")), directory.resolve(name));
+              throw new IOException("renamed, but not flushed");
+            }
+          });
+      assertThatIOException()
+          .isThrownBy(() -> snapshot(wal, 2))
+          .withMessageContaining("not flushed");
+      assertThat(disk.list(directory)).containsExactly(name, name + ".1.replaced");
+    }
+  }
 }
