@@ -88,11 +88,21 @@ public final class DataFiles {
 
   /**
    * Makes a file's contents durable. On POSIX systems this drops the process's locks on the file.
-   * On Windows the file must be writable.
    */
   public static void sync(Path file) throws IOException {
-    // Windows flushes only through a handle that may write.
-    force(file, Files.isWritable(file) ? StandardOpenOption.WRITE : StandardOpenOption.READ);
+    if (!IS_WINDOWS) {
+      force(file, Files.isWritable(file) ? StandardOpenOption.WRITE : StandardOpenOption.READ);
+      return;
+    }
+    // Windows flushes only through a handle that may write, and the JDK hides that error.
+    boolean wasReadOnly = WindowsFiles.clearReadOnly(file);
+    try {
+      force(file, StandardOpenOption.WRITE);
+    } finally {
+      if (wasReadOnly) {
+        Files.setAttribute(file, "dos:readonly", true);
+      }
+    }
   }
 
   /**

@@ -23,9 +23,12 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class WindowsFiles {
 
-  /** They can take over any file anyway. CREATOR OWNER stands for the owner of a new file. */
+  /**
+   * The security identifiers (SIDs) of SYSTEM and Administrators, which can take over any file
+   * anyway, and of CREATOR OWNER and OWNER RIGHTS, which stand for the owner.
+   */
   private static final List<String> TRUSTED =
-      List.of("NT AUTHORITY\\SYSTEM", "BUILTIN\\Administrators", "\\CREATOR OWNER");
+      List.of("S-1-5-18", "S-1-5-32-544", "S-1-3-0", "S-1-3-4");
 
   /** The administrators own what an elevated process creates; its user needs access later too. */
   private static final Optional<UserPrincipal> USER = currentUser();
@@ -76,14 +79,25 @@ final class WindowsFiles {
         && acl.stream()
             .filter(entry -> entry.type() == AclEntryType.ALLOW)
             .map(AclEntry::principal)
-            .allMatch(user -> owners.contains(user) || TRUSTED.contains(user.getName()));
+            .allMatch(user -> owners.contains(user) || isTrusted(user));
   }
 
-  static void clearReadOnly(Path path) throws IOException {
+  /**
+   * Account names are localized, and the JDK exposes a SID only as the principal's hash code. If
+   * that changes, the result is a needless warning.
+   */
+  static boolean isTrusted(UserPrincipal user) {
+    return TRUSTED.stream().anyMatch(sid -> sid.hashCode() == user.hashCode());
+  }
+
+  /** Returns whether the file was read-only. */
+  static boolean clearReadOnly(Path path) throws IOException {
     DosFileAttributeView view =
         Files.getFileAttributeView(path, DosFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
     if (view != null && view.readAttributes().isReadOnly()) {
       view.setReadOnly(false);
+      return true;
     }
+    return false;
   }
 }

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -157,8 +157,8 @@ final class Staging implements TransferSpace.Claim {
       }
       try {
         FileTrees.delete(source);
-      } catch (DirectoryNotEmptyException e) {
-        // On Windows a deleted link may remain while the database has the file open.
+      } catch (FileSystemException e) {
+        // Windows may keep a link while the database has the file open, so a retry would fail too.
         if (!DataFiles.isWindows()) {
           throw e;
         }

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Files;
@@ -18,6 +19,8 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checkpoints between members. */
@@ -325,5 +328,23 @@ class CheckpointTransferTest {
     cluster.await(leader.host.terminated());
     assertThat(leader.machine.calls).containsExactly("open", "checkpoint", "release", "close");
     assertThat(leader.files()).containsExactly("identity");
+  }
+
+  @Test
+  @EnabledOnOs(OS.WINDOWS)
+  void transferIsRetriedUntilAnotherProgramClosesItsFile() throws IOException {
+    Peer behind = startSlowTransfer();
+    String staged =
+        behind.files().stream()
+            .filter(name -> name.startsWith("staging-"))
+            .findFirst()
+            .orElseThrow();
+    FileInputStream scanner = new FileInputStream(behind.directory().resolve(staged).toFile());
+    try (scanner) {
+      cluster.tickUntil(() -> behind.host.metrics().snapshotFetches.value() > 1);
+      assertThat(behind.machine.calls).doesNotContain("install");
+    }
+    cluster.awaitCaughtUp(behind);
+    assertThat(behind.machine.calls).contains("install");
   }
 }

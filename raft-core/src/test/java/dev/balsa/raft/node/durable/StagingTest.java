@@ -11,6 +11,7 @@ import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.context.TransferSpace;
 import dev.balsa.raft.spi.SnapshotDigest;
 import dev.balsa.raft.spi.SnapshotStore;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -234,5 +235,19 @@ class StagingTest {
     Files.createSymbolicLink(source.resolve("link"), source.resolve("a"));
     assertThatThrownBy(() -> new CheckpointHasher(source, Map.of()))
         .hasMessageContaining("not a regular file");
+  }
+
+  @Test
+  void ownFileThatTheDatabaseHasOpenDoesNotPreventTheTransfer() throws IOException {
+    Path own = Files.createDirectory(root.resolve("own"));
+    Path file = Files.writeString(own.resolve("a"), "old");
+    Staging staging = staging(listing(new Manifest.Item("a", 5, HASH)));
+    // Unlike a channel, this stream keeps Windows from deleting the file.
+    FileInputStream database = new FileInputStream(file.toFile());
+    try (database) {
+      staging.prepare(own, 0);
+      assertThat(staging.advance()).isTrue();
+    }
+    assertThat(staging.nextMissing(10)).isEqualTo(new Staging.Range(0, 5));
   }
 }
