@@ -28,7 +28,7 @@ final class WindowsProcesses {
     List<String> command =
         new ArrayList<>(
             List.of(java, "-cp", System.getProperty("java.class.path"), "@" + argumentFile));
-    command.addAll(flags);
+    flags.forEach(flag -> command.add(quote(flag)));
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
@@ -42,6 +42,15 @@ final class WindowsProcesses {
     } catch (IOException e) {
       throw new LaunchException("cannot run " + java, e);
     }
+  }
+
+  /** ProcessBuilder would let java.exe expand wildcards to file names, and drop quotation marks. */
+  private static String quote(String argument) {
+    if (argument.chars().noneMatch(c -> c == '*' || c == '?' || c == '"')) {
+      return argument;
+    }
+    // Backslashes are special only before a quotation mark.
+    return '"' + argument.replaceAll("(\\\\+)(?=\"|\\z)", "$1$1").replace("\"", "\\\"") + '"';
   }
 
   /**
