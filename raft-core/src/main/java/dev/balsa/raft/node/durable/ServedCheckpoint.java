@@ -4,6 +4,7 @@ package dev.balsa.raft.node.durable;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.Meters;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.EOFException;
 import java.io.IOException;
@@ -175,6 +176,11 @@ final class ServedCheckpoint {
       } catch (IOException e) {
         isBroken = true;
         throw e;
+      } finally {
+        // On Windows a stalled transfer would block the deletion of the file under all its names.
+        if (DataFiles.isWindows()) {
+          closeFile();
+        }
       }
     }
 
