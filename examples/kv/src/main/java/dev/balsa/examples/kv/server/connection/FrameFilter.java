@@ -9,13 +9,15 @@ import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Looks at each HTTP/2 frame header before Netty's decoder does, which gRPC builds with no hook for
- * this. It charges unfinished header blocks, refuses trailers, and drops frames of streams that
+ * this. It charges unfinished header blocks, skips or refuses trailers, and drops frames of streams that
  * were never opened. Python's gRPC sends those when a deadline passes early; etcd ignores them, and
  * Netty would close the connection with all its calls.
  *
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class FrameFilter extends ChannelInboundHandlerAdapter {
   private static final int HEADER_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
   private static final int TYPE_OFFSET = 3;
+  private static final int FLAGS_OFFSET = 4;
   private static final int STREAM_OFFSET = 5;
   private static final int PREFACE_BYTES = 24;
 
@@ -36,6 +39,9 @@ final class FrameFilter extends ChannelInboundHandlerAdapter {
 
   /** The start of a frame header whose rest comes with a later read. Unpooled. */
   private @Nullable ByteBuf splitHeader;
+
+  /** The stream to which the current frame's trailers were redirected. */
+  private @Nullable Http2Stream trailerSink;
 
   private int bytesToNextFrame = PREFACE_BYTES;
   private int highestStream;
@@ -70,10 +76,17 @@ final class FrameFilter extends ChannelInboundHandlerAdapter {
       in.writerIndex(at);
     }
     context.fireChannelRead(in);
+    if (bytesToNextFrame == 0) {
+      closeTrailerSink(context);
+    }
   }
 
   /** Returns the length of the frame's payload. */
   private int inspect(ChannelHandlerContext context, ByteBuf in, int at) {
+    if (trailerSink != null) {
+      decodeUpTo(context, in, at);
+      closeTrailerSink(context);
+    }
     int length = in.getUnsignedMedium(at);
     byte type = in.getByte(at + TYPE_OFFSET);
     int stream = in.getInt(at + STREAM_OFFSET) & Integer.MAX_VALUE;
@@ -81,7 +94,9 @@ final class FrameFilter extends ChannelInboundHandlerAdapter {
       case Http2FrameTypes.HEADERS -> {
         if (stream <= highestStream) {
           decodeUpTo(context, in, at);
-          refuseTrailers(context, stream);
+          if (!trySkipTrailers(context, in, at, stream)) {
+            refuseTrailers(context, stream);
+          }
         }
         highestStream = Math.max(highestStream, stream);
         headerBlockBytes = length;
@@ -118,6 +133,43 @@ final class FrameFilter extends ChannelInboundHandlerAdapter {
     if (bytes > 0) {
       var unused =
           http2.encoder().frameWriter().writeWindowUpdate(context, 0, bytes, context.newPromise());
+    }
+  }
+
+  /**
+   * Ends an HTTP request at its trailers, if they are one frame. HPACK must still decode them, but
+   * Netty must not check them (see {@link #refuseTrailers}). So the frame is redirected to a stream
+   * that counts as reset, and that the client never sees.
+   */
+  private boolean trySkipTrailers(ChannelHandlerContext context, ByteBuf in, int at, int stream) {
+    Http2Flags flags = new Http2Flags(in.getUnsignedByte(at + FLAGS_OFFSET));
+    if (!flags.endOfStream()
+        || !flags.endOfHeaders()
+        || !(http2.decoder().frameListener() instanceof GrpcStreams streams)
+        || !streams.isHttp(stream)) {
+      return false;
+    }
+    var local = http2.connection().local();
+    // Clients that disable server push may set this to 0.
+    local.maxActiveStreams(1);
+    try {
+      trailerSink = local.createStream(local.incrementAndGetNextStreamId(), false).resetSent();
+    } catch (Http2Exception e) {
+      // The client has sent GOAWAY.
+      return false;
+    }
+    in.setInt(at + STREAM_OFFSET, trailerSink.id());
+    ByteBuf end = Unpooled.buffer(HEADER_BYTES);
+    Http2CodecUtil.writeFrameHeader(
+        end, 0, Http2FrameTypes.DATA, new Http2Flags().endOfStream(true), stream);
+    context.fireChannelRead(end);
+    return true;
+  }
+
+  private void closeTrailerSink(ChannelHandlerContext context) {
+    if (trailerSink != null) {
+      http2.closeStream(trailerSink, context.newSucceededFuture());
+      trailerSink = null;
     }
   }
 

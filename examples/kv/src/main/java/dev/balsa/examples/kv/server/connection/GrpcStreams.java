@@ -130,6 +130,10 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     connection.setBusy(true);
   }
 
+  boolean isHttp(int streamId) {
+    return httpStreams.containsKey(streamId);
+  }
+
   private void remove(int streamId) {
     MeteredCall<?, ?> call = calls.remove(streamId);
     if (call != null) {

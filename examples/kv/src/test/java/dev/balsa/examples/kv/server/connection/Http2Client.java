@@ -167,6 +167,15 @@ final class Http2Client implements AutoCloseable {
     out.reset();
   }
 
+  /** Pauses after each piece, so that the server usually reads it alone. */
+  void flushInPieces(int size) throws IOException, InterruptedException {
+    byte[] bytes = takeUnsent();
+    for (int at = 0; at < bytes.length; at += size) {
+      socket.getOutputStream().write(bytes, at, Math.min(size, bytes.length - at));
+      Thread.sleep(2);
+    }
+  }
+
   /** Returns once the server has read all that was sent, and this client all that it wrote then. */
   void ping() throws IOException, Http2Exception {
     frame(Http2FrameTypes.PING, 0, 0, new byte[8]);

@@ -11,6 +11,7 @@ import dev.balsa.examples.kv.server.SmallMember;
 import dev.balsa.examples.kv.server.connection.Http2Client.Response;
 import dev.balsa.examples.kv.tls.Members;
 import dev.balsa.examples.kv.trial.Ports;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -125,6 +126,41 @@ class HttpOverHttp2Test {
     client.cancel(watch);
     client.flush();
     awaitMetric("etcd_debugging_mvcc_watcher_total", count -> count == 0);
+  }
+
+  private int putWithTrailer(String name, String value) throws Exception {
+    int stream = client.http("POST", "/v3/kv/put");
+    send(stream, KEY, 0);
+    client.headers(stream, new DefaultHttp2Headers().add(name, value), Http2Flags.END_STREAM);
+    return stream;
+  }
+
+  @Test
+  void trailersEndARequestWhereverReadsEnd() throws Exception {
+    start();
+    client.setting(Http2CodecUtil.SETTINGS_MAX_CONCURRENT_STREAMS, 0);
+    for (int size : List.of(1, 4, 11, 1_000)) {
+      int first = putWithTrailer("grpc-timeout", "x" + size);
+      int second = putWithTrailer("grpc-timeout", "x" + size);
+      client.flushInPieces(size);
+      expect(200, first);
+      expect(200, second);
+      // This header refers to the HPACK entry that the trailer added.
+      assertThat(expect(400, post("kv/put", KEY, "grpc-timeout", "x" + size)))
+          .contains("invalid grpc-timeout");
+    }
+    assertThat(expect(200, post("kv/range", KEY))).contains("\"version\":\"8\"");
+    assertThat(client.soFar(2).headers).isEmpty();
+  }
+
+  /** Netty's check, which expands binary headers, would reject the pseudo-header. */
+  @Test
+  void trailersAreNeverChecked() throws Exception {
+    start();
+    expect(200, putWithTrailer(":path", "/"));
+    assertThat(client.await(putWithTrailer("a", "x".repeat(30_000))).headers)
+        .containsEntry("reset", "1");
+    assertThat(expect(200, post("kv/range", KEY))).contains("\"version\":\"1\"");
   }
 
   @Test
