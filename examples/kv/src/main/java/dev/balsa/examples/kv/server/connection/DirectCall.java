@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * That server would take most of the CPU time of a put, and be most of the code that a new JVM must
  * compile. Admission control, interceptors and services see the same {@link ServerCall} either way.
  *
- * <p>As in that server, the stream is reset at its deadline, and a request that the service does
- * not have by then is dropped. A write may be applied after its deadline on either path, because a
+ * <p>As in that server, the stream is reset after its deadline, and a request that the service does
+ * not have by the deadline is dropped. A write may be applied after its deadline on either path, because a
  * proposal cannot be cancelled.
  *
  * <p><b>Threads.</b> The methods of {@link ServerCall}: any, one at a time. All else: the
@@ -90,7 +90,7 @@ final class DirectCall extends ServerCall<InputStream, Object> {
               .connection
               .channel()
               .eventLoop()
-              .schedule(this::expire, nanos, TimeUnit.NANOSECONDS);
+              .schedule(this::expire, GrpcTimeout.resetNanos(nanos), TimeUnit.NANOSECONDS);
     }
     try {
       service = method.definition.getServerCallHandler().startCall(this, headers);

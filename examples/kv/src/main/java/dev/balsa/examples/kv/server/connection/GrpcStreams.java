@@ -198,7 +198,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     if (method != null && held.size() < MAX_HELD_HEADERS) {
       held.put(streamId, new Held(context, method, headers, timeoutNanos));
     } else {
-      startInGrpc(context, streamId, headers, endOfStream);
+      startInGrpc(context, streamId, headers, timeoutNanos, endOfStream);
     }
   }
 
@@ -239,7 +239,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       // gRPC would never learn of a reset that is still being written, nor end the call.
       if (call != null && !http2.connection().stream(streamId).isResetSent()) {
         try {
-          startInGrpc(call.context, streamId, call.headers, false);
+          startInGrpc(call.context, streamId, call.headers, call.timeoutNanos, false);
         } catch (Http2Exception e) {
           http2.onError(call.context, false, e);
         }
@@ -248,8 +248,9 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   }
 
   private void startInGrpc(
-      ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream)
+      ChannelHandlerContext context, int streamId, Http2Headers headers, long timeoutNanos, boolean endOfStream)
       throws Http2Exception {
+    GrpcTimeout.delayReset(headers, timeoutNanos);
     openingStream = streamId;
     // gRPC ignores priorities and padding.
     super.onHeadersRead(
@@ -298,7 +299,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       return data.readableBytes() + padding;
     }
     if (waiting != null) {
-      startInGrpc(context, streamId, waiting.headers, false);
+      startInGrpc(context, streamId, waiting.headers, waiting.timeoutNanos, false);
     }
     Http2Transport request = httpStreams.get(streamId);
     if (request != null) {

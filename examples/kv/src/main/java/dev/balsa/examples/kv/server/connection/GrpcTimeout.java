@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.connection;
 
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -21,6 +24,12 @@ public final class GrpcTimeout {
 
   /** The timeout of a call that has none. */
   static final long NONE = -1;
+
+  /**
+   * How long after its deadline a stream is reset. Python's gRPC reports a reset in the millisecond
+   * of its deadline as CANCELLED, which callers do not take for a timeout with an unknown outcome.
+   */
+  static final long RESET_DELAY_NANOS = 20_000_000;
 
   /** gRPC refuses a longer value; etcd's gateway does not. */
   private static final int MAX_GRPC_LENGTH = 9;
@@ -53,6 +62,33 @@ public final class GrpcTimeout {
       throw EXPIRED.asException();
     }
     return nanos.getAsLong();
+  }
+
+  /** When to reset the stream of a call with this timeout. */
+  static long resetNanos(long timeoutNanos) {
+    return Math.min(timeoutNanos, Long.MAX_VALUE - RESET_DELAY_NANOS) + RESET_DELAY_NANOS;
+  }
+
+  /** Makes gRPC's server, which obeys the last header, reset the stream at {@link #resetNanos}. */
+  static void delayReset(Http2Headers headers, long timeoutNanos) {
+    if (timeoutNanos == NONE) {
+      return;
+    }
+    for (char letter : new char[] {'u', 'm', 'S', 'H'}) {
+      TimeUnit unit = Objects.requireNonNull(unitOf(letter));
+      long roundedUp = unit.convert(resetNanos(timeoutNanos) - 1, TimeUnit.NANOSECONDS) + 1;
+      String value = Long.toString(roundedUp) + letter;
+      if (value.length() <= MAX_GRPC_LENGTH) {
+        headers.add(HEADER, AsciiString.of(value));
+        return;
+      }
+    }
+  }
+
+  /** The deadline that the client gave the current call of gRPC's server; null if none. */
+  static @Nullable Deadline currentDeadline() {
+    Deadline reset = Context.current().getDeadline();
+    return reset == null ? null : reset.offset(-RESET_DELAY_NANOS, TimeUnit.NANOSECONDS);
   }
 
   /** Empty if the value is malformed. */

@@ -402,7 +402,7 @@ public final class MeteredCall<Q, A> extends ServerCall<Q, A> implements CallBud
   }
 
   private final class Events extends Listener<InputStream> {
-    private final @Nullable Deadline deadline = Context.current().getDeadline();
+    private final @Nullable Deadline deadline = GrpcTimeout.currentDeadline();
 
     /** gRPC cancels an expired call by a timer, which a request may overtake. */
     private boolean isOver() {

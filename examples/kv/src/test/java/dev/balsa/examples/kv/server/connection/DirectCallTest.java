@@ -363,6 +363,25 @@ class DirectCallTest {
   }
 
   @Test
+  void requestIsDroppedAtItsDeadlineButItsStreamIsResetLater() throws Exception {
+    // Repeated, because cold code alone takes longer than the delay.
+    for (int i = 0; i < 10; i++) {
+      long before = System.nanoTime();
+      int stream =
+          i % 2 == 0
+              ? client.whole("Put", PUT, "grpc-timeout", "1m")
+              : client.split("Put", PUT, "grpc-timeout", "1m");
+      ServerCall<Object, Object> call = nextCall();
+      Thread.sleep(2);
+      call.request(1);
+      assertThat(client.await(stream).headers).containsEntry("reset", "8");
+      assertThat(System.nanoTime() - before).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(21));
+    }
+    drainLoop();
+    assertThat(delivered).hasValue(0);
+  }
+
+  @Test
   void expiredCallsCannotBeKeptOpen() throws Exception {
     int last = 0;
     for (int i = 0; i < 1_100; i++) {
@@ -570,6 +589,9 @@ class DirectCallTest {
       }
       for (String timeout : List.of("", "5", "5s", "123456789S")) {
         assertSame(raw, "13", get, "grpc-timeout", timeout);
+      }
+      for (String timeout : List.of("99999999u", "99999999m", "99999999S", "99999999M")) {
+        assertSame(raw, "0", get, "grpc-timeout", timeout);
       }
       assertSame(raw, "0", get, "grpc-timeout", "1n", "grpc-timeout", "99999999H");
       assertSame(raw, "4", get, "grpc-timeout", "1M", "grpc-timeout", "1n");
