@@ -184,6 +184,14 @@ class CheckCommandTest {
   }
 
   @Test
+  void nilLogIsEmpty() throws IOException {
+    String empty = "poll [[:poll]] | [[:poll {\"0\" nil}]]";
+    assertThat(check(events(empty, send(0), SEEK, poll("[0 0]"), empty))).isZero();
+    assertThat(check(events(send(0), SEEK, empty))).isEqualTo(1);
+    assertThat(out.toString()).contains("never returned these offsets of 0: [0]");
+  }
+
+  @Test
   void seekBeforeTheLastSendDoesNotStartTheFinalPolls() throws IOException {
     assertThat(check(events(send(0), SEEK, poll("[0 0]"), send(1)))).isEqualTo(2);
   }

@@ -241,8 +241,9 @@ final class JepsenReader {
             && poll.get(1).valueStream().allMatch(JepsenReader::isLog));
   }
 
+  /** Maelstrom accepts nil as an empty log, which is how a node in Go encodes one. */
   private static boolean isLog(JsonNode log) {
-    return log.isArray()
+    return (log.isArray() || log.isNull())
         && log.valueStream().allMatch(pair -> isPair(pair) && pair.get(0).isIntegralNumber());
   }
 
