@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * compile. Admission control, interceptors and services see the same {@link ServerCall} either way.
  *
  * <p>As in that server, the stream is reset after its deadline, and a request that the service does
- * not have by the deadline is dropped. A write may be applied after its deadline on either path, because a
- * proposal cannot be cancelled.
+ * not have by the deadline is dropped. A write may be applied after its deadline on either path,
+ * because a proposal cannot be cancelled.
  *
  * <p><b>Threads.</b> The methods of {@link ServerCall}: any, one at a time. All else: the
  * connection's event loop.

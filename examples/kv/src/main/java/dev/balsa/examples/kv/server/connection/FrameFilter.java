@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Looks at each HTTP/2 frame header before Netty's decoder does, which gRPC builds with no hook for
- * this. It charges unfinished header blocks, skips or refuses trailers, and drops frames of streams that
- * were never opened. Python's gRPC sends those when a deadline passes early; etcd ignores them, and
- * Netty would close the connection with all its calls.
+ * this. It charges unfinished header blocks, skips or refuses trailers, and drops frames of streams
+ * that were never opened. Python's gRPC sends those when a deadline passes early; etcd ignores
+ * them, and Netty would close the connection with all its calls.
  *
  * <p><b>Threads.</b> The connection's event loop.
  */

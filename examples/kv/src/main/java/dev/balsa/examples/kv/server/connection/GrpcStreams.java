@@ -248,7 +248,11 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   }
 
   private void startInGrpc(
-      ChannelHandlerContext context, int streamId, Http2Headers headers, long timeoutNanos, boolean endOfStream)
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      long timeoutNanos,
+      boolean endOfStream)
       throws Http2Exception {
     GrpcTimeout.delayReset(headers, timeoutNanos);
     openingStream = streamId;
