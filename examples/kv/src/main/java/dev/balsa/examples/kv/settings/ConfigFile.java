@@ -343,6 +343,10 @@ final class ConfigFile {
     if (flag.isBoolean() && text.matches("(?i)y|yes|on|n|no|off")) {
       return Boolean.toString(text.matches("(?i)y|yes|on"));
     }
+    if (flag.name().equals("proxy") && text.equalsIgnoreCase("false")) {
+      // A tool that rewrites YAML takes an unquoted off for a boolean.
+      return "off";
+    }
     OptionSpec option = flag.option();
     boolean isDuration = option != null && option.paramLabel().equals("DURATION");
     boolean isNumber = option != null && option.type() == long.class;

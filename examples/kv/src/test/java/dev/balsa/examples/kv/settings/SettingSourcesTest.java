@@ -100,6 +100,7 @@ class SettingSourcesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
+        "proxy: false",
         "  peer-client-cert-auth: true",
         "  ca-file: pa",
         "  peer-trusted-ca-file: other",
