@@ -130,6 +130,10 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     connection.setBusy(true);
   }
 
+  boolean isHttp(int streamId) {
+    return httpStreams.containsKey(streamId);
+  }
+
   private void remove(int streamId) {
     MeteredCall<?, ?> call = calls.remove(streamId);
     if (call != null) {
@@ -194,7 +198,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
     if (method != null && held.size() < MAX_HELD_HEADERS) {
       held.put(streamId, new Held(context, method, headers, timeoutNanos));
     } else {
-      startInGrpc(context, streamId, headers, endOfStream);
+      startInGrpc(context, streamId, headers, timeoutNanos, endOfStream);
     }
   }
 
@@ -235,7 +239,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       // gRPC would never learn of a reset that is still being written, nor end the call.
       if (call != null && !http2.connection().stream(streamId).isResetSent()) {
         try {
-          startInGrpc(call.context, streamId, call.headers, false);
+          startInGrpc(call.context, streamId, call.headers, call.timeoutNanos, false);
         } catch (Http2Exception e) {
           http2.onError(call.context, false, e);
         }
@@ -244,8 +248,13 @@ final class GrpcStreams extends Http2FrameListenerDecorator
   }
 
   private void startInGrpc(
-      ChannelHandlerContext context, int streamId, Http2Headers headers, boolean endOfStream)
+      ChannelHandlerContext context,
+      int streamId,
+      Http2Headers headers,
+      long timeoutNanos,
+      boolean endOfStream)
       throws Http2Exception {
+    GrpcTimeout.delayReset(headers, timeoutNanos);
     openingStream = streamId;
     // gRPC ignores priorities and padding.
     super.onHeadersRead(
@@ -294,7 +303,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator
       return data.readableBytes() + padding;
     }
     if (waiting != null) {
-      startInGrpc(context, streamId, waiting.headers, false);
+      startInGrpc(context, streamId, waiting.headers, waiting.timeoutNanos, false);
     }
     Http2Transport request = httpStreams.get(streamId);
     if (request != null) {
