@@ -192,6 +192,7 @@ final class Admission {
           START_NOTICE,
           LOG_CHECK,
           MEMBER_POLL,
+          MEMBER_QUERY,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->
@@ -240,6 +241,7 @@ final class Admission {
           START_NOTICE,
           LOG_CHECK,
           MEMBER_POLL,
+          MEMBER_QUERY,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

@@ -55,6 +55,7 @@ interface Dispatch {
           START_NOTICE,
           LOG_CHECK,
           MEMBER_POLL,
+          MEMBER_QUERY,
           REPAIR_REQUEST,
           CHANGE_MEMBERSHIP,
           CHANGE_MEMBERSHIP_RESPONSE ->

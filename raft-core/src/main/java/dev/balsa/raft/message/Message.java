@@ -28,7 +28,8 @@ public sealed interface Message
         RepairResponse,
         StartNotice,
         LogCheck,
-        MemberPoll {
+        MemberPoll,
+        MemberQuery {
 
   /** Which kind this is. */
   MessageType type();

@@ -25,5 +25,6 @@ public enum MessageType {
   REPLACEMENT,
   START_NOTICE,
   LOG_CHECK,
-  MEMBER_POLL
+  MEMBER_POLL,
+  MEMBER_QUERY
 }

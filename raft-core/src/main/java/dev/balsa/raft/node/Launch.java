@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,21 @@ final class Launch {
           "joinTimeout must be at least 0 (joinTimeout=" + timeout + "); 0 asks each seed once");
     }
     joinTimeout = timeout;
+  }
+
+  /** Replaces all options. */
+  void replaceOptions(NodeOptions replacement) {
+    if (options.strict() && !replacement.strict()) {
+      throw new IllegalArgumentException(
+          "options(NodeOptions) replaces all options, and would undo the preset; call preset() after it, or use options(o -> ...)");
+    }
+    options = replacement;
+  }
+
+  void changeOptions(Consumer<NodeOptions.Builder> changes) {
+    NodeOptions.Builder builder = options.toBuilder();
+    changes.accept(builder);
+    options = builder.build();
   }
 
   boolean isComplete() {

@@ -73,6 +73,11 @@ import java.util.Objects;
  *     from its peers. Otherwise it stops with an exception. Default false
  * @param scrubBytesPerSecond how fast a member with {@code repair} reads its log and snapshots in
  *     the background to find corruption; 0 for never. Default 1 MiB
+ * @param strict whether checks that otherwise only warn refuse a start, the cluster's first
+ *     election needs all founders, and this member asks its typed groups to turn on their
+ *     replicated strict mode. Default false; see {@link Builder#preset}
+ * @param stateCheckInterval how often the leader of a typed group has its replicas compared, at
+ *     most 365 days; zero for never. Default zero
  */
 public record NodeOptions(
     Duration tick,
@@ -103,7 +108,9 @@ public record NodeOptions(
     long maxInflightBytes,
     long checkpointBytesPerSecond,
     boolean repair,
-    long scrubBytesPerSecond) {
+    long scrubBytesPerSecond,
+    boolean strict,
+    Duration stateCheckInterval) {
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 1L << 20;
   private static final long DEFAULT_SNAPSHOT_EVERY_BYTES = 64L << 20;
   private static final long DEFAULT_TRAILING_BYTES = 16L << 20;
@@ -154,6 +161,82 @@ public record NodeOptions(
     requireAtLeast("maxInflightBytes", maxInflightBytes, 1);
     requireAtLeast("checkpointBytesPerSecond", checkpointBytesPerSecond, 0);
     requireAtLeast("scrubBytesPerSecond", scrubBytesPerSecond, 0);
+    Objects.requireNonNull(stateCheckInterval, "stateCheckInterval");
+    require(
+        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0,
+        "stateCheckInterval must be 0 (never) to 365 days (stateCheckInterval="
+            + stateCheckInterval
+            + ")");
+  }
+
+  /**
+   * Settings with the defaults for the components from {@code strict} on.
+   *
+   * @deprecated use {@link #builder()}, which names each setting and has defaults
+   */
+  @Deprecated
+  public NodeOptions(
+      Duration tick,
+      int electionTicks,
+      int heartbeatTicks,
+      Duration requestTimeout,
+      int inboxCapacity,
+      long inboxBytes,
+      int maxCommandBytes,
+      long snapshotEvery,
+      long trailingEntries,
+      int loops,
+      boolean logOnLoop,
+      boolean applyOnLoop,
+      long seed,
+      boolean preVote,
+      boolean checkQuorum,
+      int maxBytesPerAppend,
+      long maxUncommittedBytes,
+      long entryCacheBytes,
+      long snapshotEveryBytes,
+      long trailingBytes,
+      int applyThreads,
+      int sleepAfterTicks,
+      boolean balanceLeaders,
+      int diskStallTicks,
+      int maxInflightAppends,
+      long maxInflightBytes,
+      long checkpointBytesPerSecond,
+      boolean repair,
+      long scrubBytesPerSecond) {
+    this(
+        tick,
+        electionTicks,
+        heartbeatTicks,
+        requestTimeout,
+        inboxCapacity,
+        inboxBytes,
+        maxCommandBytes,
+        snapshotEvery,
+        trailingEntries,
+        loops,
+        logOnLoop,
+        applyOnLoop,
+        seed,
+        preVote,
+        checkQuorum,
+        maxBytesPerAppend,
+        maxUncommittedBytes,
+        entryCacheBytes,
+        snapshotEveryBytes,
+        trailingBytes,
+        applyThreads,
+        sleepAfterTicks,
+        balanceLeaders,
+        diskStallTicks,
+        maxInflightAppends,
+        maxInflightBytes,
+        checkpointBytesPerSecond,
+        repair,
+        scrubBytesPerSecond,
+        false,
+        Duration.ZERO);
   }
 
   /**
@@ -279,6 +362,8 @@ public record NodeOptions(
     builder.checkpointBytesPerSecond = checkpointBytesPerSecond;
     builder.repair = repair;
     builder.scrubBytesPerSecond = scrubBytesPerSecond;
+    builder.strict = strict;
+    builder.stateCheckInterval = stateCheckInterval;
 
     return builder;
   }
@@ -314,8 +399,39 @@ public record NodeOptions(
     private long checkpointBytesPerSecond;
     private boolean repair;
     private long scrubBytesPerSecond = DEFAULT_SCRUB_BYTES_PER_SECOND;
+    private boolean strict;
+    private Duration stateCheckInterval = Duration.ZERO;
 
     private Builder() {}
+
+    /**
+     * Turns on what a new service should use: {@code strict}, {@code repair}, a state check every 6
+     * hours, and 4 {@code applyThreads} unless {@code applyOnLoop} is set. An interval or a number
+     * of threads that was already changed stays, and later calls override each option.
+     */
+    public Builder preset() {
+      strict = true;
+      repair = true;
+      if (Duration.ZERO.equals(stateCheckInterval)) {
+        stateCheckInterval = Duration.ofHours(6);
+      }
+      if (applyThreads == DEFAULT_APPLY_THREADS && !applyOnLoop) {
+        applyThreads = 4;
+      }
+      return this;
+    }
+
+    /** See {@link NodeOptions#strict()}. */
+    public Builder strict(boolean strict) {
+      this.strict = strict;
+      return this;
+    }
+
+    /** See {@link NodeOptions#stateCheckInterval()}. */
+    public Builder stateCheckInterval(Duration stateCheckInterval) {
+      this.stateCheckInterval = stateCheckInterval;
+      return this;
+    }
 
     public Builder tick(Duration tick) {
       this.tick = tick;
@@ -508,7 +624,9 @@ public record NodeOptions(
           maxInflightBytes,
           checkpointBytesPerSecond,
           repair,
-          scrubBytesPerSecond);
+          scrubBytesPerSecond,
+          strict,
+          stateCheckInterval);
     }
   }
 }

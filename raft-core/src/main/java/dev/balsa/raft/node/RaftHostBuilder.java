@@ -98,15 +98,22 @@ public final class RaftHostBuilder {
 
   /** Replaces all options, including {@code balanceLeaders}, which is on by default here. */
   public RaftHostBuilder options(NodeOptions options) {
-    launch.options = options;
+    launch.replaceOptions(options);
     return this;
   }
 
   /** Changes some of the options; the others stay as they are. */
   public RaftHostBuilder options(Consumer<NodeOptions.Builder> changes) {
-    NodeOptions.Builder builder = launch.options.toBuilder();
-    changes.accept(builder);
-    return options(builder.build());
+    launch.changeOptions(changes);
+    return this;
+  }
+
+  /**
+   * Applies {@linkplain NodeOptions.Builder#preset the preset}, which a new service should use. The
+   * state machines of different groups then run at the same time.
+   */
+  public RaftHostBuilder preset() {
+    return options(NodeOptions.Builder::preset);
   }
 
   /**

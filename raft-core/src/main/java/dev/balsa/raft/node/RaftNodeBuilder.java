@@ -145,7 +145,7 @@ public final class RaftNodeBuilder<R> {
   }
 
   public RaftNodeBuilder<R> options(NodeOptions options) {
-    launch.options = options;
+    launch.replaceOptions(options);
     return this;
   }
 
@@ -154,9 +154,17 @@ public final class RaftNodeBuilder<R> {
    * are.
    */
   public RaftNodeBuilder<R> options(Consumer<NodeOptions.Builder> changes) {
-    NodeOptions.Builder builder = launch.options.toBuilder();
-    changes.accept(builder);
-    return options(builder.build());
+    launch.changeOptions(changes);
+    return this;
+  }
+
+  /**
+   * Applies {@linkplain NodeOptions.Builder#preset the preset}, which a new service should use. A
+   * single group needs no apply pool, so {@code applyThreads} stays as it is.
+   */
+  public RaftNodeBuilder<R> preset() {
+    int applyThreads = launch.options.applyThreads();
+    return options(changed -> changed.preset().applyThreads(applyThreads));
   }
 
   /** Who is told what happens; nobody by default. */

@@ -137,6 +137,10 @@ final class Call<R, T extends @Nullable Object> {
     if (rejection == null) {
       cancelDeadline();
       result.complete(answer.apply(applied));
+    } else if (rejection.isResult()) {
+      // It is stored under the call's key or sequence number, so no earlier attempt was applied.
+      maybeApplied = false;
+      fail(rejection);
     } else if (!result.isDone() && attempt.renew(rejection, applied.index(), maybeApplied)) {
       await(node, attempt.make(node));
     } else if (maybeApplied && rejection.reason() == RejectedException.Reason.LIMIT_REACHED) {

@@ -16,12 +16,14 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Control implements MachineControl {
   private static final byte[] ROW = {SessionRows.CONTROL};
+  private static final byte[] SETTINGS_ROW = {SessionRows.SETTINGS};
   private static final Instant LATEST = Instant.ofEpochMilli(NO_DEADLINE - 1);
 
   /** In milliseconds since 1970, as of the entry that is being applied. */
   long time;
 
   int appliedVersion = 1;
+  GroupSettings settings = GroupSettings.NONE;
 
   private final TypedMachine<?, ?> machine;
   private volatile long publishedTime;
@@ -49,6 +51,22 @@ final class Control implements MachineControl {
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
+    byte[] stored = rows.get(SETTINGS_ROW);
+    settings = GroupSettings.NONE;
+    if (stored != null) {
+      setSettings((Operation.Settings) Operation.CODEC.decode(stored));
+    }
+  }
+
+  void apply(Operation.Settings entry) {
+    Operation.Settings merged =
+        new Operation.Settings(settings.isStrict() || entry.isStrict(), entry.schemaSteps());
+    setSettings(merged);
+    machine.table.rows.put(SETTINGS_ROW, Operation.CODEC.encode(merged));
+  }
+
+  private void setSettings(Operation.Settings entry) {
+    settings = new GroupSettings(true, entry.isStrict(), entry.schemaSteps());
   }
 
   void apply(Operation.Version entry) throws IOException {

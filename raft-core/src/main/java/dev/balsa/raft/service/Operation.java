@@ -5,6 +5,8 @@ import dev.balsa.raft.model.Status;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /** A log entry of a typed state machine. The format is in docs/internals/session-format.md. */
@@ -84,6 +86,9 @@ sealed interface Operation {
   /** Raises the application version. Needs feature level 2. */
   record Version(int version) implements Operation {}
 
+  /** Replaces the group's settings. Needs feature level 3. */
+  record Settings(boolean isStrict, List<Long> schemaSteps) implements Operation {}
+
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
@@ -131,6 +136,13 @@ sealed interface Operation {
     } else if (operation instanceof Version raise) {
       out.writeByte(11);
       out.writeInt(raise.version());
+    } else if (operation instanceof Settings settings) {
+      out.writeByte(12);
+      out.writeBoolean(settings.isStrict());
+      out.writeInt(settings.schemaSteps().size());
+      for (long step : settings.schemaSteps()) {
+        out.writeLong(step);
+      }
     } else {
       out.writeByte(6);
       ((Limits) operation).limits().write(out);
@@ -156,8 +168,17 @@ sealed interface Operation {
       case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 10 -> new Time(in.readLong(), in.readLong());
       case 11 -> new Version(in.readInt());
+      case 12 -> new Settings(in.readBoolean(), readLongs(in));
       default -> throw new IOException("unknown entry kind " + kind);
     };
+  }
+
+  private static List<Long> readLongs(DataInputStream in) throws IOException {
+    List<Long> values = new ArrayList<>();
+    for (int left = Encoding.readCount(in); left > 0; left--) {
+      values.add(in.readLong());
+    }
+    return values;
   }
 
   /** An entry is always read from an array. {@code readAllBytes} would allocate 8 KiB for each. */

@@ -2,7 +2,12 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.node.RaftException;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This attempt was not applied, because of the command or its session. If an earlier attempt with
@@ -15,7 +20,17 @@ public final class RejectedException extends RaftException {
   /** A call that meets its key's expiry within this time counts as made after it. */
   private static final long UNDELAYED_MILLIS = 100;
 
+  private static final int MAX_CODE_BYTES = 255;
+  private static final int MAX_DETAIL_BYTES = 1024;
+
   private final Reason reason;
+
+  // Null in an instance that an earlier release has serialized.
+  private final @Nullable String code;
+  private final String detail;
+
+  /** Whether {@code apply} may throw it. One from a call to a group says nothing about this one. */
+  final boolean isForApply;
 
   /** For a keyed attempt that came too late, the table's field of this name; otherwise 0. */
   final long expiredKeyIndex;
@@ -29,9 +44,85 @@ public final class RejectedException extends RaftException {
 
   private RejectedException(Reason reason, String detail, long expiredKeyIndex, long renewMillis) {
     super(reason + ": " + detail);
+    this.code = "";
+    this.detail = detail;
+    this.isForApply = false;
     this.reason = reason;
     this.expiredKeyIndex = expiredKeyIndex;
     this.renewMillis = renewMillis;
+  }
+
+  private RejectedException(Reason reason, String code, String detail, boolean isForApply) {
+    super(reason + ": " + code + (detail.isEmpty() ? "" : ": " + detail));
+    this.reason = reason;
+    this.code = code;
+    this.detail = detail;
+    this.isForApply = isForApply;
+    this.expiredKeyIndex = 0;
+    this.renewMillis = 0;
+  }
+
+  /**
+   * For {@code apply} to throw: rejects the command alone, with the reason {@link Reason#DECLINED}.
+   * The machines for SQL and RocksDB undo the command's writes; any other must throw before it
+   * changes anything. The rejection is the command's stored result, so both texts must be the same
+   * on every member. It needs {@linkplain GroupSettings#isRecorded recorded settings}, which the
+   * preset ensures; without them it is an exception like any other.
+   *
+   * @param code for callers to branch on, such as "insufficient-funds"; cut to 255 bytes of UTF-8
+   * @param detail for people; cut to 1,024 bytes
+   */
+  public static RejectedException of(String code, String detail) {
+    return forApply(Reason.DECLINED, code, detail);
+  }
+
+  /** As {@link #of}, with the reason {@link Reason#CONSTRAINT_VIOLATED}. */
+  public static RejectedException ofConstraint(String constraint, String detail) {
+    return forApply(Reason.CONSTRAINT_VIOLATED, constraint, detail);
+  }
+
+  private static RejectedException forApply(Reason reason, String code, String detail) {
+    return new RejectedException(
+        reason, cut(code, MAX_CODE_BYTES), cut(detail, MAX_DETAIL_BYTES), true);
+  }
+
+  /** Also replaces unpaired surrogates, which could not be stored. */
+  private static String cut(String text, int maxBytes) {
+    byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+    int end = Math.min(utf8.length, maxBytes);
+    while (end < utf8.length && (utf8[end] & 0xc0) == 0x80) {
+      end--;
+    }
+    return new String(utf8, 0, end, StandardCharsets.UTF_8);
+  }
+
+  /** Whether the state machine has rejected the command, so that every retry gets this answer. */
+  boolean isResult() {
+    return reason == Reason.DECLINED || reason == Reason.CONSTRAINT_VIOLATED;
+  }
+
+  /** The same rejection for the caller, without the stack of the apply thread. */
+  RejectedException asResult() {
+    return new RejectedException(reason, code(), detail, false);
+  }
+
+  void writeResult(DataOutputStream out) throws IOException {
+    out.writeBoolean(reason == Reason.CONSTRAINT_VIOLATED);
+    Encoding.writeString(code(), out);
+    Encoding.writeString(detail, out);
+  }
+
+  static RejectedException readResult(DataInputStream in) throws IOException {
+    Reason reason = in.readBoolean() ? Reason.CONSTRAINT_VIOLATED : Reason.DECLINED;
+    return new RejectedException(reason, Encoding.readString(in), Encoding.readString(in), false);
+  }
+
+  /**
+   * The name of the violated constraint, or the code that {@code apply} gave. Empty for the other
+   * reasons.
+   */
+  public String code() {
+    return code == null ? "" : code;
   }
 
   /** Rejects a keyed attempt whose key may have expired during its call. */
@@ -77,6 +168,10 @@ public final class RejectedException extends RaftException {
     /** An earlier attempt applied the command, but its result did not encode or does not decode. */
     RESULT_UNREADABLE,
     /** The command is marked {@link Since} a version that the group does not use yet. */
-    VERSION_TOO_LOW
+    VERSION_TOO_LOW,
+    /** The command violates a constraint of the database. A retry gets the same answer. */
+    CONSTRAINT_VIOLATED,
+    /** The state machine has rejected the command. A retry gets the same answer. */
+    DECLINED
   }
 }

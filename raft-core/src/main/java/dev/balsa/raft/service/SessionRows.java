@@ -30,6 +30,7 @@ final class SessionRows {
   static final byte KEY = 3;
   static final byte EXPIRED_KEY = 4;
   static final byte CONTROL = 5;
+  static final byte SETTINGS = 6;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};

@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.service.SessionRows.longAt;
 
 import dev.balsa.raft.service.RejectedException.Reason;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,7 @@ final class SessionTable<R> {
   private static final byte NULL_RESULT = 0;
 
   private static final byte UNENCODABLE_RESULT = 1;
+  private static final byte REJECTION = 2;
 
   SessionRows rows = new SessionRows();
 
@@ -58,6 +60,17 @@ final class SessionTable<R> {
   /** Runs the user's command. */
   interface Execution<R> {
     @Nullable R run() throws Exception;
+  }
+
+  /** Thrown by an execution whose command was rejected and has left no trace. */
+  static final class Undone extends Exception {
+    private static final long serialVersionUID = 1;
+    final RejectedException rejection;
+
+    Undone(RejectedException rejection) {
+      super(null, null, false, false);
+      this.rejection = rejection;
+    }
   }
 
   SessionTable(Codec<R> results) {
@@ -101,7 +114,11 @@ final class SessionTable<R> {
     if (command instanceof Operation.Sequenced sequenced) {
       return applySequenced(sequenced, index, execution);
     }
-    return Applied.of(execution.run(), index, false, clock());
+    try {
+      return Applied.of(execution.run(), index, false, clock());
+    } catch (Undone undone) {
+      return Applied.rejected(undone.rejection, index, clock());
+    }
   }
 
   /** Whether the call repeats a key that has expired since it began, and would run twice. */
@@ -188,7 +205,20 @@ final class SessionTable<R> {
     if (isFull()) {
       return rejectAsFull(index);
     }
-    R result = execution.run();
+    R result;
+    try {
+      result = execution.run();
+    } catch (Undone undone) {
+      // Stored, because a delayed attempt could succeed after the caller has seen the rejection.
+      byte[] stored =
+          Encoding.bytes(
+              out -> {
+                out.writeByte(REJECTION);
+                undone.rejection.writeResult(out);
+              });
+      rows.put(key, row(-index, fingerprint, stored));
+      return Applied.rejected(undone.rejection, index, clock());
+    }
     rows.put(key, resultRow(index, fingerprint, result));
     return Applied.of(result, index, false, clock());
   }
@@ -215,7 +245,12 @@ final class SessionTable<R> {
         .array();
   }
 
-  private Applied<R> cachedResult(byte[] row, long firstIndex, long index) {
+  private Applied<R> cachedResult(byte[] row, long firstIndex, long index) throws IOException {
+    if (longAt(row, AFTER_TIME) < 0 && row[RESULT] == REJECTION) {
+      byte[] stored = Arrays.copyOfRange(row, RESULT + 1, row.length);
+      DataInputStream in = new DataInputStream(new ArrayStreams.Input(stored));
+      return Applied.rejected(RejectedException.readResult(in), firstIndex, clock());
+    }
     if (longAt(row, AFTER_TIME) < 0) {
       return row[RESULT] == NULL_RESULT
           ? Applied.of(null, firstIndex, true, clock())

@@ -94,6 +94,25 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     }
   }
 
+  /**
+   * As {@link DurableStateMachine#reopenAfterFailure}: returns the stored index. The default
+   * refuses.
+   */
+  protected long reopenDatabaseAfterFailure() throws Exception {
+    return DurableStateMachine.super.reopenAfterFailure();
+  }
+
+  @Override
+  public long reopenAfterFailure() throws IOException {
+    try {
+      long index = reopenDatabaseAfterFailure();
+      loadStoredRows();
+      return index;
+    } catch (Exception e) {
+      throw asIoException(e);
+    }
+  }
+
   @Override
   public final void install(Path directory, long index) throws IOException {
     try {

@@ -5,8 +5,10 @@ import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +37,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   /**
    * Applies one committed command, deterministically. It is not called for a duplicate. An
-   * exception stops the group, so report a command that cannot be executed in its result.
+   * exception stops the group, so report a command that cannot be executed in its result, or throw
+   * {@link RejectedException#of}.
    *
    * @param index the command's log index
    * @return an immutable value or a copy; may be null, as for {@code Void}
@@ -88,16 +91,64 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     }
     if (operation instanceof Operation.Command carrier) {
       return table.applyCommand(
-          carrier, index, () -> apply(Objects.requireNonNull(command), index));
+          carrier, index, () -> execute(Objects.requireNonNull(command), index));
     }
     if (operation instanceof Operation.Time time) {
       control.apply(time);
     } else if (operation instanceof Operation.Version raise) {
       control.apply(raise);
+    } else if (operation instanceof Operation.Settings settings) {
+      control.apply(settings);
     } else {
       return table.applyControl(operation, index);
     }
     return Applied.control(index, 0, null);
+  }
+
+  private R execute(C command, long index) throws Exception {
+    try {
+      return aroundCommand(() -> apply(command, index));
+    } catch (RejectedException e) {
+      if (!e.isForApply) {
+        throw e;
+      }
+      // A member of an earlier release would stop here, and could not read the stored rejection.
+      if (!groupSettings().isRecorded()) {
+        throw new IllegalStateException(
+            "apply has rejected the command, which needs the preset and feature level 3: " + e, e);
+      }
+      undoRejectedCommand();
+      throw new SessionTable.Undone(e.asResult());
+    }
+  }
+
+  /**
+   * Runs {@link #apply(Object, long)} for one command. A base class for a database overrides this
+   * to mark where the command's writes begin, and to turn a violated constraint into a {@link
+   * RejectedException}.
+   */
+  protected R aroundCommand(Callable<R> command) throws Exception {
+    return command.call();
+  }
+
+  /**
+   * Discards the pending writes of the command whose {@link #aroundCommand} has just thrown, and
+   * keeps those of earlier commands. The default does nothing, which is right only if {@code apply}
+   * rejects before it changes anything.
+   */
+  protected void undoRejectedCommand() throws Exception {}
+
+  /** The group's replicated settings, as of the entry that is being applied. */
+  protected final GroupSettings groupSettings() {
+    return control.settings;
+  }
+
+  /**
+   * One hash for each schema step that this replica's database has run, in order; none by default.
+   * Replicas with different lists are not compared. Called when the database is open.
+   */
+  protected List<Long> schemaFingerprints() {
+    return List.of();
   }
 
   private Applied<R> onUndecodable(long index, IOException cause) throws IOException {

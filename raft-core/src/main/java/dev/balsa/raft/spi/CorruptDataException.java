@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An entry's data or a snapshot is corrupt or unreadable, and can be replaced. The engine remains
  * usable. Thrown only by storage that was {@linkplain LogDirectory#withRepair opened for repair}.
+ *
+ * <p>A {@link DurableStateMachine} throws it, or an exception that it caused, if its database or a
+ * checkpoint is corrupt.
  */
 @NullMarked
 public final class CorruptDataException extends IOException {

@@ -74,6 +74,26 @@ public interface DurableStateMachine<R extends @Nullable Object>
             + " implement DurableStateMachine.importSnapshot to migrate");
   }
 
+  /**
+   * Checks the files of a checkpoint, this member's or another's, with the database's own means. It
+   * must not change them or touch the open database, because it runs on another thread while
+   * further batches are applied. The default checks nothing.
+   *
+   * @throws CorruptDataException if they are corrupt
+   */
+  default void verifyCheckpoint(Path directory) throws IOException {}
+
+  /**
+   * Closes the database, discards what it has not committed, and opens it again, after a {@link
+   * TransientStorageException}. The host then applies the entries above the returned index. It may
+   * be called again after it has thrown. The default refuses, so the group fails.
+   *
+   * @return the index stored in the database
+   */
+  default long reopenAfterFailure() throws IOException {
+    throw new IOException(getClass().getName() + " cannot reopen its database; restart the group");
+  }
+
   /** Not called for a durable state machine. */
   @Override
   default Snapshot snapshot() {

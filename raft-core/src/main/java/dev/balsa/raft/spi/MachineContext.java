@@ -2,6 +2,7 @@
 package dev.balsa.raft.spi;
 
 import dev.balsa.raft.model.MemberId;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,21 @@ public interface MachineContext {
 
   /** A directory that exists and belongs to this group's database alone. */
   Path directory();
+
+  /**
+   * Whether this member runs with the option {@code strict}. That may refuse a start, but must not
+   * decide what a command does, because other members may run without it.
+   */
+  default boolean isStrict() {
+    return false;
+  }
+
+  /**
+   * Reports a failure of the database that the host cannot see, as in a query. The host acts on a
+   * {@link CorruptDataException} or {@link TransientStorageException} as if {@code apply} had
+   * thrown it.
+   */
+  default void reportFailure(IOException failure) {}
 
   /**
    * A short text that names the cluster and the group, the same on all members. Store it in the

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -164,6 +165,14 @@ interface MessageState {
             sink.put(notice.bootEpoch());
             sink.put(notice.bootMark());
             sink.put(notice.levelInUse());
+          };
+      case MEMBER_QUERY ->
+          (message, sink) -> {
+            MemberQuery query = (MemberQuery) message;
+            sink.put(query.request());
+            sink.put(query.isAnswer());
+            sink.put(query.topic());
+            sink.put(query.payload());
           };
       case MEMBER_POLL ->
           (message, sink) -> {

@@ -14,6 +14,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -192,6 +193,7 @@ class ForgedMessagesTest {
       case SLEEP -> new Sleep(route, term, Sleep.Kind.OFFER, number(dice, 1), 1, 0, 0);
       case REPLACEMENT -> new Replacement(route, term, Replacement.Kind.REQUEST, 0);
       case START_NOTICE -> new StartNotice(route, 1, 1);
+      case MEMBER_QUERY -> new MemberQuery(route, new RequestId(1, 1), true, 1, new byte[1]);
       case MEMBER_POLL -> new MemberPoll(route, new RequestId(1, 1), true, 1, 1);
       case LOG_CHECK -> new LogCheck(route, term, LogCheck.Kind.QUERY, EntryId.ZERO, 0, 0);
       case HOST_HEARTBEAT -> new HostHeartbeat(route, 1, 0, 1, 0, List.of(), true);

@@ -119,6 +119,7 @@ final class Words {
           START_NOTICE,
           LOG_CHECK,
           MEMBER_POLL,
+          MEMBER_QUERY,
           REPAIR_REQUEST,
           REPAIR_RESPONSE,
           CHANGE_MEMBERSHIP,

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -111,6 +112,13 @@ final class Messages {
           new Replacement(route, term, Replacement.Kind.values()[random.nextInt(4)], anyLong());
       case START_NOTICE ->
           new StartNotice(route, anyLong(), anyLong(), Math.floorMod(anyLong(), 4) - 1);
+      case MEMBER_QUERY ->
+          new MemberQuery(
+              route,
+              new RequestId(anyLong(), anyLong()),
+              random.nextBoolean(),
+              random.nextInt(),
+              new byte[] {(byte) random.nextInt()});
       case MEMBER_POLL ->
           new MemberPoll(
               route,

@@ -14,6 +14,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.message.Propose;
@@ -174,6 +175,7 @@ class WireFormatTest {
     Route founded = new Route(ROUTE.from(), ROUTE.to(), new Founding(0x6666, 1), true);
     all.put("TimeoutNow, with a founding", new TimeoutNow(founded, 6));
     all.put("MemberPoll", new MemberPoll(ROUTE, REQUEST, true, 700, 2));
+    all.put("MemberQuery", new MemberQuery(ROUTE, REQUEST, true, 2, bytes("hash")));
     return all;
   }
 

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.control.MemberPolls;
+import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.control.TimeStamper;
 import dev.balsa.raft.node.control.VersionSnapshot;
 import dev.balsa.raft.node.durable.CheckpointServer;
@@ -144,6 +145,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.leaderTerm = new LeaderTerm(this, context.listener);
     MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
+    MemberQueries queries = new MemberQueries(context, core);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
@@ -159,6 +161,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             snapshots.supply(),
             snapshots,
             polls,
+            queries,
             sleep,
             control == null || !control.usesTime()
                 ? null

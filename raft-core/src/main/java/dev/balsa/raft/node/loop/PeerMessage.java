@@ -3,6 +3,7 @@ package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.ChangeMembership;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.RepairRequest;
@@ -40,6 +41,8 @@ final class PeerMessage extends Task {
       for (byte[] payload : propose.payloads()) {
         bytes += Entry.OVERHEAD_BYTES + payload.length;
       }
+    } else if (message instanceof MemberQuery query) {
+      bytes += query.payload().length;
     } else if (message instanceof ChangeMembership request) {
       for (MembershipChange.Step step : request.change().steps()) {
         bytes += OVERHEAD_BYTES + (step.context() == null ? 0 : step.context().length());

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.LogIdentity;
@@ -60,7 +61,11 @@ public final class GroupFounding implements GroupPart {
 
   @Override
   public void beforeInputs() {
-    if (isFounded || !(context.requiresAllFounders || context.directory.state().wasRefused())) {
+    boolean isOrdinary =
+        rule == FirstElection.MAJORITY
+            && !needsAllFounders()
+            && !context.directory.state().wasRefused();
+    if (isFounded || isOrdinary) {
       return;
     }
     Status status = core.status();
@@ -102,13 +107,22 @@ public final class GroupFounding implements GroupPart {
     return false;
   }
 
+  /**
+   * A host that has no established group cannot distinguish a new cluster from one whose disks were
+   * lost. Once it has one, further groups can be created while a founder is down.
+   */
+  private boolean needsAllFounders() {
+    return context.requiresAllFounders
+        || (context.options.strict() && context.levels.own() == LevelsInUse.NONE);
+  }
+
   private boolean isRefused() {
     return context.directory.state().wasRefused() && !peers.isSelfBound();
   }
 
   private FirstElection ruleFor(Status status) {
     if (!isRefused()) {
-      return context.requiresAllFounders ? FirstElection.ALL_FOUNDERS : FirstElection.MAJORITY;
+      return needsAllFounders() ? FirstElection.ALL_FOUNDERS : FirstElection.MAJORITY;
     }
     // A candidate that no peer has refused may settle for a majority, so it gets no vote either.
     for (Member founder : status.membership().members()) {

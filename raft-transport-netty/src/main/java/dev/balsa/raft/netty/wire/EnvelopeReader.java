@@ -11,6 +11,7 @@ import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -99,6 +100,7 @@ public final class EnvelopeReader {
               in.getStartNotice().getBootEpoch(),
               in.getStartNotice().getBootMark(),
               in.getStartNotice().hasLevelInUse() ? in.getStartNotice().getLevelInUse() : -1);
+      case MEMBER_QUERY -> of(route, in.getMemberQuery());
       case MEMBER_POLL -> of(route, in.getMemberPoll());
       case LOG_CHECK -> of(route, term, in.getLogCheck());
       case HOST_HEARTBEAT -> of(route, in.getHostHeartbeat());
@@ -178,6 +180,15 @@ public final class EnvelopeReader {
               throw new MalformedMessageException("a replacement message of kind " + in.getKind());
         };
     return new Replacement(route, term, kind, in.getReplaces());
+  }
+
+  private static MemberQuery of(Route route, Wire.MemberQuery in) {
+    return new MemberQuery(
+        route,
+        new RequestId(in.getBootEpoch(), in.getSequence()),
+        in.getAnswer(),
+        in.getTopic(),
+        in.getPayload().toByteArray());
   }
 
   private static MemberPoll of(Route route, Wire.MemberPoll in) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.wire;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
@@ -13,6 +14,7 @@ import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.ProposeResponse;
@@ -77,6 +79,7 @@ public final class EnvelopeWriter {
       case SLEEP -> out.setSleep(of((Sleep) message));
       case REPLACEMENT -> out.setReplacement(of((Replacement) message));
       case START_NOTICE -> out.setStartNotice(of((StartNotice) message));
+      case MEMBER_QUERY -> out.setMemberQuery(of((MemberQuery) message));
       case MEMBER_POLL -> out.setMemberPoll(of((MemberPoll) message));
       case LOG_CHECK -> out.setLogCheck(of((LogCheck) message));
       case HOST_HEARTBEAT -> out.setHostHeartbeat(of((HostHeartbeat) message));
@@ -155,6 +158,16 @@ public final class EnvelopeWriter {
       out.setLevelInUse(message.levelInUse());
     }
     return out.build();
+  }
+
+  private static Wire.MemberQuery of(MemberQuery message) {
+    return Wire.MemberQuery.newBuilder()
+        .setBootEpoch(message.request().bootEpoch())
+        .setSequence(message.request().sequence())
+        .setAnswer(message.isAnswer())
+        .setTopic(message.topic())
+        .setPayload(ByteString.copyFrom(message.payload()))
+        .build();
   }
 
   private static Wire.MemberPoll of(MemberPoll message) {

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -562,7 +563,9 @@ public final class SimulatedMember<R>
       world.scheduler().after(0, this::start);
       return;
     }
-    if (message instanceof LogCheck || message instanceof MemberPoll) {
+    if (message instanceof LogCheck
+        || message instanceof MemberPoll
+        || message instanceof MemberQuery) {
       // The host sends it, also for a group that is stopped or deleted.
       return;
     }

@@ -70,6 +70,7 @@ final class Exclusions {
             || type == MessageType.START_NOTICE
             || type == MessageType.LOG_CHECK
             || type == MessageType.MEMBER_POLL
+            || type == MessageType.MEMBER_QUERY
             || type == MessageType.REPAIR_REQUEST
             || type == MessageType.CHANGE_MEMBERSHIP
             || type == MessageType.CHANGE_MEMBERSHIP_RESPONSE;

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The replicated settings of a typed group. They change at a log index, so every member applies a
+ * command under the same ones. Immutable.
+ *
+ * @param isRecorded whether the log has stated any settings, which needs feature level 3. From then
+ *     on {@code apply} can {@linkplain RejectedException#of reject} a command
+ * @param isStrict whether strict mode is on, which the preset asks for. It is never turned off
+ * @param schemaSteps the {@linkplain TypedMachine#schemaFingerprints fingerprints} of the schema
+ *     that the members have agreed on
+ */
+@NullMarked
+public record GroupSettings(boolean isRecorded, boolean isStrict, List<Long> schemaSteps) {
+  /** The settings of a group that has recorded none. */
+  public static final GroupSettings NONE = new GroupSettings(false, false, List.of());
+
+  /** Copies the list. */
+  public GroupSettings {
+    schemaSteps = List.copyOf(schemaSteps);
+  }
+}
