@@ -72,7 +72,7 @@ final class Failures {
       // This rejection reports that the command has run.
       return e.reason() == RejectedException.Reason.RESULT_UNREADABLE
           ? unknown(e.reason().name(), message)
-          : refused(e.reason().name(), message);
+          : refused(e.reason().name(), message).toBuilder().setCode(e.code()).build();
     } else if (failure instanceof ShardException e) {
       return refused(e.reason().name(), message).toBuilder()
           .addAllHosts(
@@ -91,6 +91,11 @@ final class Failures {
     trailers.put(key("reason"), failure.getReason());
     trailers.put(key("retryable"), String.valueOf(failure.getRetryable()));
     failure.getHostsList().forEach(host -> trailers.put(key("host"), host));
+    if (!failure.getCode().isEmpty()) {
+      trailers.put(
+          Metadata.Key.of("balsa-code-bin", Metadata.BINARY_BYTE_MARSHALLER),
+          failure.getCodeBytes().toByteArray());
+    }
     Status status = Status.UNKNOWN;
     if (failure.getOutcome() == Failure.Outcome.REFUSED) {
       // gRPC itself never reports these two.

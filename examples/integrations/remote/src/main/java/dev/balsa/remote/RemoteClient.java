@@ -192,7 +192,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   private static RaftException exception(Failure failure) {
     return failure.getOutcome() == Failure.Outcome.REFUSED
-        ? new RemoteRefusedException(failure.getReason(), failure.getDetail())
+        ? new RemoteRefusedException(failure.getReason(), failure.getDetail(), failure.getCode())
         : new OutcomeUnknownException(
             "the command may have been applied; its call ended with "
                 + failure.getReason()

@@ -13,10 +13,16 @@ public final class RemoteRefusedException extends RaftException {
   private static final long serialVersionUID = 1;
 
   private final String reason;
+  private final String code;
   final String detail;
 
   RemoteRefusedException(String reason, String detail) {
+    this(reason, detail, "");
+  }
+
+  RemoteRefusedException(String reason, String detail, String code) {
     super(reason + ": " + detail);
+    this.code = code;
     this.reason = reason;
     this.detail = detail;
   }
@@ -28,5 +34,13 @@ public final class RemoteRefusedException extends RaftException {
    */
   public String reason() {
     return reason;
+  }
+
+  /**
+   * As {@link RejectedException#code}: the violated constraint or the state machine's code;
+   * otherwise empty.
+   */
+  public String code() {
+    return code;
   }
 }

@@ -39,6 +39,9 @@ final class ShardCalls {
   private static final Set<String> SESSION_LOST =
       Set.of("SESSION_EXPIRED", "ALREADY_ACKNOWLEDGED", "COMMAND_MISMATCH");
 
+  /** The state machine has rejected the command, and the session stores that as its result. */
+  private static final Set<String> REJECTED = Set.of("CONSTRAINT_VIOLATED", "DECLINED");
+
   private final long shard;
   private final Hosts hosts;
   private final ShardRoute route;
@@ -127,19 +130,29 @@ final class ShardCalls {
       if (call.request.hasOpenSession()) {
         session = response.getSession();
       } else if (isInSession(call)) {
-        if (call.request.getAcknowledged() == lastSequence - 1) {
-          retainedBytes = 0;
-        }
-        retainedBytes += RESULT_OVERHEAD_BYTES + response.getValue().size();
-        lastResultNanos = System.nanoTime();
+        onResultStored(call, response.getValue().size());
       }
       end(call, response);
     }
     sendWaiting();
   }
 
+  private void onResultStored(PendingCall call, int bytes) {
+    if (call.request.getAcknowledged() == lastSequence - 1) {
+      retainedBytes = 0;
+    }
+    retainedBytes += RESULT_OVERHEAD_BYTES + bytes;
+    lastResultNanos = System.nanoTime();
+  }
+
   private void onFailure(PendingCall call, Failure failure) {
     call.maybeApplied |= failure.getOutcome() != Failure.Outcome.REFUSED;
+    if (REJECTED.contains(failure.getReason())) {
+      call.maybeApplied = false; // all attempts had this sequence number
+      if (isInSession(call)) {
+        onResultStored(call, failure.getSerializedSize());
+      }
+    }
     boolean isLost = SESSION_LOST.contains(failure.getReason());
     if (isInSession(call) && (isLost || failure.getReason().equals("DELETED"))) {
       forgetSession();
