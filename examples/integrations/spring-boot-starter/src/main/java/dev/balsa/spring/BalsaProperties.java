@@ -8,6 +8,7 @@ import dev.balsa.remote.RemoteServer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -22,6 +23,8 @@ import org.springframework.util.unit.DataSize;
  * @param dataDir Directory for the log and the databases. Required.
  * @param members Founding members, each as id=host:port; the same text on all of them.
  * @param clusterToken Distinguishes clusters that have the same founding members.
+ * @param preset Whether to turn on what a new service should use: strict mode, repair, all founders
+ *     for the first election, an apply pool and the periodic state check.
  * @param requireAllFounders Whether a group's first election needs all its founders.
  * @param join Peer addresses of existing members, in place of balsa.members.
  * @param joinTimeout How long the start waits for one of them to answer.
@@ -40,6 +43,7 @@ record BalsaProperties(
     @Nullable String dataDir,
     @DefaultValue List<String> members,
     @Nullable String clusterToken,
+    @DefaultValue("false") boolean preset,
     @DefaultValue("false") boolean requireAllFounders,
     @DefaultValue List<String> join,
     @DefaultValue("30s") Duration joinTimeout,
@@ -138,11 +142,13 @@ record BalsaProperties(
    * @param trailingEntries Entries kept below each group's snapshot for lagging followers.
    * @param trailingBytes Most bytes kept below the snapshots, for all groups together.
    * @param loops Event-loop threads.
-   * @param applyThreads Threads that run state machines.
+   * @param applyThreads Threads that run state machines; 1, or 4 with the preset.
    * @param sleepAfterTicks Idle ticks after which a shard stops its heartbeats; 0 disables.
    * @param balanceLeaders Whether to spread leaders evenly over the hosts.
    * @param checkpointBytesPerSecond Download rate of checkpoints; 0 for no limit.
-   * @param repair Whether to repair corrupt or lost storage from peers instead of stopping.
+   * @param repair Whether to repair corrupt or lost storage from peers instead of stopping; on with
+   *     the preset.
+   * @param stateCheckInterval How often replicas are compared; 0 for never, or 6h with the preset.
    */
   record Node(
       @DefaultValue("100ms") Duration tick,
@@ -158,13 +164,20 @@ record BalsaProperties(
       @DefaultValue("10000") long trailingEntries,
       @DefaultValue("16MB") DataSize trailingBytes,
       @DefaultValue("1") int loops,
-      @DefaultValue("1") int applyThreads,
+      @Nullable Integer applyThreads,
       @DefaultValue("20") int sleepAfterTicks,
       @DefaultValue("true") boolean balanceLeaders,
       @DefaultValue("0B") DataSize checkpointBytesPerSecond,
-      @DefaultValue("false") boolean repair) {
-    NodeOptions toOptions() {
-      return NodeOptions.builder()
+      @Nullable Boolean repair,
+      @Nullable Duration stateCheckInterval) {
+    /** A property that is set overrides the preset. */
+    NodeOptions toOptions(boolean isPreset) {
+      NodeOptions.Builder options =
+          isPreset ? NodeOptions.builder().preset() : NodeOptions.builder();
+      Optional.ofNullable(applyThreads).ifPresent(options::applyThreads);
+      Optional.ofNullable(repair).ifPresent(options::repair);
+      Optional.ofNullable(stateCheckInterval).ifPresent(options::stateCheckInterval);
+      return options
           .tick(tick)
           .electionTicks(electionTicks)
           .heartbeatTicks(heartbeatTicks)
@@ -178,11 +191,9 @@ record BalsaProperties(
           .trailingEntries(trailingEntries)
           .trailingBytes(trailingBytes.toBytes())
           .loops(loops)
-          .applyThreads(applyThreads)
           .sleepAfterTicks(sleepAfterTicks)
           .balanceLeaders(balanceLeaders)
           .checkpointBytesPerSecond(checkpointBytesPerSecond.toBytes())
-          .repair(repair)
           .build();
     }
   }

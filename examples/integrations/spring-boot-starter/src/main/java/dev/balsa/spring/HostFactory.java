@@ -116,7 +116,10 @@ final class HostFactory {
 
   private static NodeOptions options(BalsaProperties properties) {
     NodeOptions options =
-        namingOption("balsa.node", properties.node(), properties.node()::toOptions);
+        namingOption(
+            "balsa.node",
+            properties.node(),
+            () -> properties.node().toOptions(properties.preset()));
     require(
         options.electionTicks() >= 2L * options.heartbeatTicks(),
         "balsa.node.election-ticks",

@@ -14,14 +14,17 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 
 class PropertiesTest extends Applications {
   @Test
@@ -47,6 +50,7 @@ class PropertiesTest extends Applications {
         "balsa.members=127.0.0.1:1|balsa.members: not a member",
         "balsa.members=1=127.0.0.1:0|balsa.members:",
         "balsa.node.request-timeout=5|balsa.node.request-timeout: requestTimeout must be at least",
+        "balsa.node.state-check-interval=-1s|balsa.node.state-check-interval:",
         "balsa.node.heartbeat-ticks=6|balsa.node.election-ticks:",
         "balsa.node.max-command-bytes=4097MB|balsa.node.max-command-bytes:",
         "balsa.node.max-command-bytes=32MB|balsa.node.max-command-bytes or",
@@ -125,13 +129,37 @@ class PropertiesTest extends Applications {
   @Test
   void defaultsAreThoseOfTheLibrary() {
     BalsaProperties defaults = new Binder(List.of()).bindOrCreate("balsa", BalsaProperties.class);
-    assertThat(defaults.node().toOptions())
+    assertThat(defaults.node().toOptions(defaults.preset()))
         .isEqualTo(NodeOptions.builder().balanceLeaders(true).build());
     assertThat(defaults.peer().limit(libraryOptions()))
         .usingRecursiveComparison()
         .isEqualTo(libraryOptions());
     assertThat(defaults.wal().segmentBytes().toBytes()).isEqualTo(WalConfig.DEFAULT_SEGMENT_BYTES);
     assertThat(defaults.wal().spareSegments()).isEqualTo(WalConfig.DEFAULT_SPARE_SEGMENTS);
+  }
+
+  @Test
+  void thePresetIsTheLibrarysAndYieldsToProperties() throws Exception {
+    var plain = start(OneGroup.class, "balsa.preset=true");
+    assertThat(plain.getBean(RaftHost.class).options())
+        .extracting(
+            NodeOptions::strict,
+            NodeOptions::repair,
+            NodeOptions::applyThreads,
+            NodeOptions::stateCheckInterval)
+        .containsExactly(true, true, 4, Duration.ofHours(6));
+    var source =
+        new MapConfigurationPropertySource(
+            Map.of(
+                "balsa.node.repair",
+                "false",
+                "balsa.node.apply-threads",
+                "1",
+                "balsa.node.state-check-interval",
+                "0"));
+    assertThat(
+            new Binder(source).bindOrCreate("balsa", BalsaProperties.class).node().toOptions(true))
+        .isEqualTo(NodeOptions.builder().balanceLeaders(true).strict(true).build());
   }
 
   private static TransportOptions libraryOptions() {

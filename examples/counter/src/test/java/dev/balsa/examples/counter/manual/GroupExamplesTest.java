@@ -50,7 +50,7 @@ class GroupExamplesTest {
             .storage(Wal.in(directory))
             .transport(NettyTransport.builder().bind(address).build())
             .bootstrap(members)
-            .requireAllFounders(true)
+            .preset()
             .start();
     hosts.add(host);
     for (long id : host.storedGroups()) {
