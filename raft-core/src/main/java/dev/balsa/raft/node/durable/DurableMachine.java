@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.node.context.StateFence;
+import java.util.function.Consumer;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
@@ -84,13 +87,19 @@ public final class DurableMachine {
   private volatile boolean isClosed;
   private long indexAheadOfOwnLog;
 
+  /** A batch has begun and not ended. If it threw, the machine may hold a part of it. */
+  private volatile boolean isInBatch;
+
+  private final StateFence fence;
+  private volatile Consumer<IOException> onTransientFailure = failure -> {};
+
   /**
    * Does not open the machine yet.
    *
    * @param isImport whether a new group is being founded on the data in it
    */
   public DurableMachine(
-      HostContext context, GroupHealth health, DurableStateMachine<?> machine, boolean isImport) {
+      HostContext context, GroupHealth health, StateFence fence, DurableStateMachine<?> machine, boolean isImport) {
     Path root = context.machineRoot;
     if (root == null) {
       throw new IllegalArgumentException(
@@ -103,6 +112,57 @@ public final class DurableMachine {
     health.allowSlowCalls();
     this.files = new MachineDirectory(root, health.id());
     this.binding = new MachineBinding(context.identity, health.id(), files, isImport);
+    this.fence = fence;
+    binding.connect(context.options.strict(), this::onReported);
+  }
+
+  /** Sets what is called, on any thread, when the machine reports a failure that can pass. */
+  public void onTransientFailure(Consumer<IOException> handler) {
+    onTransientFailure = handler;
+  }
+
+  private void onReported(IOException failure) {
+    if (!maybeDiscard(failure) && Failures.isTransient(failure)) {
+      onTransientFailure.accept(failure);
+    }
+  }
+
+  /**
+   * Has the database replaced by a peer's if this failure of it is a corruption, and returns
+   * whether it is. For any thread.
+   */
+  public boolean maybeDiscard(Throwable failure) {
+    CorruptDataException corruption = Failures.corruption(failure);
+    if (corruption != null) {
+      String found = MachineDirectory.printable(String.valueOf(corruption.getMessage()));
+      fence.discard(new StateFence.Reason(true, "the database is corrupt (" + found + ")"));
+    }
+    return corruption != null;
+  }
+
+  /** Has the machine drop what it has not committed; returns the index that it has then. */
+  public long reopen() throws IOException {
+    releaseCheckpoints();
+    // Until it succeeds the database may be closed.
+    isInBatch = true;
+    long index = machine.reopenAfterFailure();
+    if (index < 0 || index > given) {
+      throw new IOException(
+          "reopenAfterFailure() returned index %s, but the state machine has applied up to %s"
+              .formatted(index, given));
+    }
+    onReplaced(index);
+    return index;
+  }
+
+  /** A flush or checkpoint could make a part of a batch durable, or spread a discarded state. */
+  private void requireSound() throws IOException {
+    if (fence.isRaised()) {
+      throw new IOException("this member's own state is being restored");
+    }
+    if (isInBatch) {
+      throw new IOException("the state machine could not apply its last batch");
+    }
   }
 
   MachineDirectory files() {
@@ -267,6 +327,7 @@ public final class DurableMachine {
   }
 
   private void onReplaced(long index) {
+    isInBatch = false;
     given = index;
     stored = index;
     applied = index;
@@ -274,11 +335,13 @@ public final class DurableMachine {
 
   /** The machine is about to apply a batch that is not empty. */
   public void onApplying(StateMachine.Batch<?> batch) {
+    isInBatch = true;
     given = batch.lastIndex();
     stored = batch.index(batch.size() - 1);
   }
 
   public void onApplied(long index) {
+    isInBatch = false;
     applied = index;
   }
 
@@ -320,6 +383,7 @@ public final class DurableMachine {
     long index = applied;
     long needed = stored;
     try {
+      requireSound();
       Objects.requireNonNull(machine.flush(), "flush() returned null")
           .whenComplete(
               (durable, failure) -> {
@@ -374,6 +438,7 @@ public final class DurableMachine {
     }
     Path directory = files.checkpoints().resolve(Long.toString(++checkpoints));
     try {
+      requireSound();
       FileTrees.create(files.checkpoints());
       DurableStateMachine.Checkpoint checkpoint =
           Objects.requireNonNull(machine.checkpoint(directory), "checkpoint() returned null");

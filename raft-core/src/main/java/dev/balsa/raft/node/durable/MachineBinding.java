@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import java.util.function.Consumer;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.MachineContext;
@@ -30,11 +31,30 @@ final class MachineBinding implements MachineContext {
   private boolean isRecorded;
   private volatile boolean isOwnerChecked;
 
+  private volatile boolean isStrict;
+  private volatile Consumer<IOException> onFailure = failure -> {};
+
   MachineBinding(LogIdentity log, long group, MachineDirectory files, boolean isImport) {
     this.log = log;
     this.group = group;
     this.files = files;
     this.isImport = isImport;
+  }
+
+  /** Called before the machine gets this context. */
+  void connect(boolean isStrict, Consumer<IOException> onFailure) {
+    this.isStrict = isStrict;
+    this.onFailure = onFailure;
+  }
+
+  @Override
+  public boolean isStrict() {
+    return isStrict;
+  }
+
+  @Override
+  public void reportFailure(IOException failure) {
+    onFailure.accept(failure);
   }
 
   @Override

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.durable;
+
+import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.TransientStorageException;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Classifies what a durable state machine throws, by its chain of causes. */
+@NullMarked
+public final class Failures {
+  /** A chain of causes can be a cycle. */
+  private static final int MAX_DEPTH = 32;
+
+  private Failures() {}
+
+  /** Null if the failure is no corruption. */
+  public static @Nullable CorruptDataException corruption(@Nullable Throwable failure) {
+    return find(failure, CorruptDataException.class);
+  }
+
+  /** Whether the cause can pass. */
+  public static boolean isTransient(@Nullable Throwable failure) {
+    return find(failure, TransientStorageException.class) != null;
+  }
+
+  private static <T extends Throwable> @Nullable T find(@Nullable Throwable from, Class<T> type) {
+    Throwable cause = from;
+    for (int depth = 0; cause != null && depth < MAX_DEPTH; depth++) {
+      if (type.isInstance(cause)) {
+        return type.cast(cause);
+      }
+      cause = cause.getCause();
+    }
+    return null;
+  }
+}
