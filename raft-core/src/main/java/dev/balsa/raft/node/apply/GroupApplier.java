@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import java.util.function.Predicate;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -46,6 +47,8 @@ public final class GroupApplier<R> {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final String STOPPED = "the node stopped before the command was applied here";
 
+  private static final String REPLACED = "this member's state is being replaced by a peer's";
+
   private final HostContext context;
   private final ApplyWorker worker;
   private final GroupHealth health;
@@ -65,6 +68,9 @@ public final class GroupApplier<R> {
   private SnapshotView view;
 
   private long restoredBytes;
+
+  /** Whether the last restore has succeeded. */
+  private boolean isLoaded;
 
   public GroupApplier(
       HostContext context, ApplyWorker worker, GroupHealth health, StateMachine<R> machine) {
@@ -222,7 +228,7 @@ public final class GroupApplier<R> {
 
   private boolean mayTakeLong(CommandBatch<R> batch) {
     try {
-      return batch.size() > 0 && !health.hasFailed() && machine.mayTakeLong(batch);
+      return batch.size() > 0 && !health.hasFailed() && !isFenced() && machine.mayTakeLong(batch);
     } catch (Throwable e) {
       // To apply it will fail as well, and that is told. Were this to leave, nobody would end the
       // futures that wait for the batch.
@@ -237,6 +243,10 @@ public final class GroupApplier<R> {
       batch.endUnknown(STOPPED);
       return;
     }
+    if (isFenced()) {
+      batch.endUnknown(REPLACED);
+      return;
+    }
     try {
       requireIntact(entries);
       if (batch.size() > 0) {
@@ -248,6 +258,10 @@ public final class GroupApplier<R> {
         context.metrics.applyNanos.record(context.clock.nanoTime() - before);
       }
     } catch (Throwable e) {
+      if (durable != null && durable.maybeDiscard(e)) {
+        batch.endUnknown(REPLACED);
+        return;
+      }
       health.fail("the state machine could not apply " + batch.describePosition(), e);
       batch.endUnknown(STOPPED);
       return;
@@ -268,29 +282,45 @@ public final class GroupApplier<R> {
     }
   }
 
-  /** Replaces the machine's state, and has the loop call {@code onRestored} with the size. */
-  public void restore(SnapshotMetadata snapshot, LongConsumer onRestored) {
+  /** Whether the state must not be used until a restore has replaced it. */
+  boolean isFenced() {
+    return health.stateFence().isRaised();
+  }
+
+  /**
+   * Replaces the machine's state, and has the loop call {@code onRestored} with the size.
+   *
+   * @param recovers gets a failure, on the thread of the call. Returns true if it has raised the
+   *     fence and arranged for another restore; otherwise the group fails
+   */
+  public void restore(
+      SnapshotMetadata snapshot, LongConsumer onRestored, Predicate<Throwable> recovers) {
     if (health.hasFailed()) {
       return;
     }
-    health.runInstall(() -> load(snapshot.id()), () -> onLoaded(snapshot, onRestored));
+    health.runInstall(() -> load(snapshot.id(), recovers), () -> onLoaded(snapshot, onRestored));
   }
 
   /** May run beside {@link #report}, so it leaves the applied index alone. */
-  private void load(EntryId snapshot) {
+  private void load(EntryId snapshot, Predicate<Throwable> recovers) {
+    isLoaded = false;
     try {
       long before = context.clock.nanoTime();
       restoreMachine(snapshot);
       context.metrics.restoreNanos.record(context.clock.nanoTime() - before);
+      isLoaded = true;
     } catch (Throwable e) {
-      health.fail(restoreFailure(snapshot), e);
+      if (!recovers.test(e)) {
+        health.fail(restoreFailure(snapshot), e);
+      }
     }
   }
 
   private void onLoaded(SnapshotMetadata snapshot, LongConsumer onRestored) {
-    if (health.hasFailed()) {
+    if (health.hasFailed() || !isLoaded) {
       return;
     }
+    health.stateFence().lower();
     context.metrics.snapshotsInstalled.add(1);
     long bytes = restoredBytes;
     group.post(() -> onRestored.accept(bytes));
@@ -321,7 +351,7 @@ public final class GroupApplier<R> {
 
   /** Serves these reads once {@code index} is applied. */
   public void read(long index, ReadBatch batch) {
-    if (index <= applied && !health.hasFailed()) {
+    if (index <= applied && !health.hasFailed() && !isFenced()) {
       serve(batch);
       return;
     }
@@ -399,7 +429,7 @@ public final class GroupApplier<R> {
     Iterator<Map.Entry<Long, List<ReadBatch>>> all = parked.entrySet().iterator();
     while (all.hasNext()) {
       Map.Entry<Long, List<ReadBatch>> due = all.next();
-      if (due.getKey() > applied) {
+      if (due.getKey() > applied || isFenced()) {
         break;
       }
       all.remove();

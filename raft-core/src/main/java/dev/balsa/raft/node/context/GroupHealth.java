@@ -33,6 +33,7 @@ public final class GroupHealth {
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final CompletableFuture<Void> terminated;
   private final TransferFence transfers = new TransferFence();
+  private final StateFence stateFence = new StateFence();
   private final AtomicBoolean isCounted = new AtomicBoolean();
   private volatile boolean isClosing;
   private volatile boolean isRetired;
@@ -226,6 +227,10 @@ public final class GroupHealth {
 
   public boolean isRetired() {
     return isRetired;
+  }
+
+  public StateFence stateFence() {
+    return stateFence;
   }
 
   public TransferFence transfers() {

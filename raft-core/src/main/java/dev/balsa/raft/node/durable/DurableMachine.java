@@ -99,7 +99,7 @@ public final class DurableMachine {
    * @param isImport whether a new group is being founded on the data in it
    */
   public DurableMachine(
-      HostContext context, GroupHealth health, StateFence fence, DurableStateMachine<?> machine, boolean isImport) {
+      HostContext context, GroupHealth health, DurableStateMachine<?> machine, boolean isImport) {
     Path root = context.machineRoot;
     if (root == null) {
       throw new IllegalArgumentException(
@@ -112,7 +112,7 @@ public final class DurableMachine {
     health.allowSlowCalls();
     this.files = new MachineDirectory(root, health.id());
     this.binding = new MachineBinding(context.identity, health.id(), files, isImport);
-    this.fence = fence;
+    this.fence = health.stateFence();
     binding.connect(context.options.strict(), this::onReported);
   }
 

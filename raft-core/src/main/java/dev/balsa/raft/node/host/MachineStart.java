@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
-import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -111,7 +110,7 @@ final class MachineStart<R> {
   /** Opens a durable machine, once; returns null for one in memory. */
   private @Nullable DurableMachine open(long lastIndex, boolean isImport) throws IOException {
     if (durable == null && machine instanceof DurableStateMachine<?> database) {
-      durable = new DurableMachine(context, health, new StateFence(), database, isImport);
+      durable = new DurableMachine(context, health, database, isImport);
       applier.use(durable);
       durable.open(lastIndex);
     }

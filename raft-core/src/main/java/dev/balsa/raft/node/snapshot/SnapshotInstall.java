@@ -95,7 +95,7 @@ public final class SnapshotInstall implements GroupPart {
               @Override
               public void run() {
                 if (verify(snapshot.id())) {
-                  applier.restore(snapshot, bytes -> onRestored(snapshot, bytes));
+                  applier.restore(snapshot, bytes -> onRestored(snapshot, bytes), failure -> false);
                 }
               }
 
