@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -399,6 +400,14 @@ public final class RaftNode<R> implements AutoCloseable {
    */
   public int applicationVersion() {
     return loop.polls() == null ? 1 : loop.polls().control().version();
+  }
+
+  /**
+   * The control of a typed state machine; empty for another. {@code GroupSettings.of(node)} in
+   * {@code dev.balsa.raft.service} reads the group's recorded settings from it.
+   */
+  public Optional<MachineControl> machineControl() {
+    return loop.polls() == null ? Optional.empty() : Optional.of(loop.polls().control());
   }
 
   /**

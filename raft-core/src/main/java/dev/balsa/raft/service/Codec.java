@@ -43,6 +43,28 @@ public interface Codec<T> {
   }
 
   /**
+   * As {@link #encode}, but leaves out the record components that are marked {@link Since} a higher
+   * application version, so that code of this version can read the bytes.
+   */
+  default byte[] encodeForVersion(T value, int version) {
+    int previous = Encoding.swapVersion(version);
+    try {
+      return encode(value);
+    } finally {
+      Encoding.swapVersion(previous);
+    }
+  }
+
+  /**
+   * The highest {@link Since} of any record component that this codec reads; 1 if there is none. A
+   * remote client states it, and gets results without later components. A codec that wraps a
+   * derived one should pass it on.
+   */
+  default int newestComponentVersion() {
+    return 1;
+  }
+
+  /**
    * Returns the value that {@link #encode} turned into these bytes.
    *
    * @throws IOException if they are malformed, too few or too many
@@ -77,10 +99,11 @@ public interface Codec<T> {
    * do not keep their order. {@code Void.class} gives a codec for results that are always null.
    *
    * <p>Subtypes and enum constants are stored by simple name, components by position. So you may
-   * add and reorder subtypes and constants, but not rename them or change a record's components.
+   * add and reorder subtypes and constants, rename components, and append components that are
+   * marked {@link Since}. From feature level 3, a member with any other change stops itself.
    *
    * @throws IllegalArgumentException if a type is unsupported, recursive, or in a module that does
-   *     not open its package
+   *     not open its package; or if a component with {@code Since} is not trailing, or has no default
    */
   static <T> Codec<T> of(Class<T> type) {
     return DerivedCodecs.of(type);

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.io.DataOutputStream;
+import java.io.DataInputStream;
+import java.util.Optional;
+import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,7 +12,7 @@ import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A typed machine's replicated time and application version. Both are stored in one session row.
+ * A typed machine's replicated time and application version, which share one session row, and its settings.
  *
  * <p><b>Threads.</b> The one that applies commands; the methods of {@link MachineControl} are for
  * any.
@@ -16,22 +20,24 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Control implements MachineControl {
   private static final byte[] ROW = {SessionRows.CONTROL};
-  private static final byte[] SETTINGS_ROW = {SessionRows.SETTINGS};
   private static final Instant LATEST = Instant.ofEpochMilli(NO_DEADLINE - 1);
 
   /** In milliseconds since 1970, as of the entry that is being applied. */
   long time;
 
   int appliedVersion = 1;
-  GroupSettings settings = GroupSettings.NONE;
+  final RecordedSettings settings;
+  final ShapeGate gate;
 
   private final TypedMachine<?, ?> machine;
   private volatile long publishedTime;
   private volatile long publishedDeadline = NO_DEADLINE;
   private volatile int publishedVersion = 1;
 
-  Control(TypedMachine<?, ?> machine) {
+  Control(TypedMachine<?, ?> machine, Shapes shapes) {
     this.machine = machine;
+    this.settings = new RecordedSettings(shapes);
+    this.gate = new ShapeGate(settings);
   }
 
   static Control of(Object machine) {
@@ -51,22 +57,41 @@ final class Control implements MachineControl {
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
-    byte[] stored = rows.get(SETTINGS_ROW);
-    settings = GroupSettings.NONE;
-    if (stored != null) {
-      setSettings((Operation.Settings) Operation.CODEC.decode(stored));
-    }
+    settings.load(rows, machine.schemaFingerprints());
   }
 
-  void apply(Operation.Settings entry) {
-    Operation.Settings merged =
-        new Operation.Settings(settings.isStrict() || entry.isStrict(), entry.schemaSteps());
-    setSettings(merged);
-    machine.table.rows.put(SETTINGS_ROW, Operation.CODEC.encode(merged));
+  void apply(Operation.Settings entry) throws IOException {
+    settings.apply(entry, machine.table.rows);
   }
 
-  private void setSettings(Operation.Settings entry) {
-    settings = new GroupSettings(true, entry.isStrict(), entry.schemaSteps());
+  /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */
+  <T> Codec<T> atVersionInUse(Codec<T> codec) {
+    return new Codec<>() {
+      @Override
+      public void write(T value, DataOutputStream out) throws IOException {
+        out.write(encode(value));
+      }
+
+      @Override
+      public T read(DataInputStream in) throws IOException {
+        return codec.read(in);
+      }
+
+      @Override
+      public byte[] encode(T value) {
+        return codec.encodeForVersion(value, appliedVersion);
+      }
+
+      @Override
+      public T decode(byte[] bytes) throws IOException {
+        return codec.decode(bytes);
+      }
+    };
+  }
+
+  @Override
+  public Optional<Settings> settingsControl() {
+    return Optional.of(settings);
   }
 
   void apply(Operation.Version entry) throws IOException {
@@ -90,6 +115,7 @@ final class Control implements MachineControl {
               .formatted(version, supportedVersion()));
     }
     appliedVersion = version;
+    settings.onVersion(version);
   }
 
   private void store() {

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.lang.invoke.MethodType;
+import java.util.Arrays;
+import dev.balsa.raft.service.shape.Defaults;
+import dev.balsa.raft.service.shape.Shape.Part;
+import dev.balsa.raft.service.shape.Shape.Kind;
+import dev.balsa.raft.service.shape.Shape;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -48,23 +54,56 @@ final class DerivedCodecs {
           });
     }
     DerivedCodecs derivation = new DerivedCodecs();
-    Codec<Object> derived = derivation.derive(type, Map.of());
-    return new Codec<>() {
-      @Override
-      public void write(T value, DataOutputStream out) throws IOException {
-        derived.write(value, out);
-      }
+    Derived derived = derivation.derive(type, Map.of());
+    return new Root<>(type, derived, derivation.hasVersions);
+  }
 
-      @Override
-      public T read(DataInputStream in) throws IOException {
-        return cast(type, derived.read(in));
-      }
+  /** {@link Shape#OPAQUE} unless the codec is derived from a record, sealed interface or enum. */
+  static Shape shapeOf(Codec<?> codec) {
+    return codec instanceof Root<?> root && root.derived.shape.kind() != Kind.SCALAR
+        ? root.derived.shape
+        : Shape.OPAQUE;
+  }
 
-      @Override
-      public int requiredVersion(T value) {
-        return derivation.hasVersions ? RequiredVersions.within(value) : 1;
-      }
-    };
+  private record Derived(Codec<Object> codec, Shape shape) {
+    @SuppressWarnings("unchecked") // each codec is only given values of the type it was derived for
+    static Derived of(Codec<?> codec, Kind kind, String name, List<Part> parts) {
+      return new Derived((Codec<Object>) codec, new Shape(kind, name, parts));
+    }
+  }
+
+  private static final class Root<T> implements Codec<T> {
+    private final Class<T> type;
+    private final Derived derived;
+    private final boolean hasVersions;
+    private final int newestComponent;
+
+    Root(Class<T> type, Derived derived, boolean hasVersions) {
+      this.type = type;
+      this.derived = derived;
+      this.hasVersions = hasVersions;
+      this.newestComponent = derived.shape.newestComponent();
+    }
+
+    @Override
+    public void write(T value, DataOutputStream out) throws IOException {
+      derived.codec.write(value, out);
+    }
+
+    @Override
+    public T read(DataInputStream in) throws IOException {
+      return cast(type, derived.codec.read(in));
+    }
+
+    @Override
+    public int requiredVersion(T value) {
+      return hasVersions ? RequiredVersions.within(value) : 1;
+    }
+
+    @Override
+    public int newestComponentVersion() {
+      return newestComponent;
+    }
   }
 
   @SuppressWarnings("unchecked") // Class.cast rejects the boxed value of a primitive type
@@ -73,73 +112,83 @@ final class DerivedCodecs {
   }
 
   /** {@code variables} has the codecs of the enclosing record's type arguments. */
-  @SuppressWarnings("unchecked") // each codec is only given values of the type it was derived for
-  private Codec<Object> derive(Type type, Map<Type, Codec<Object>> variables) {
-    Codec<?> codec = null;
+  private Derived derive(Type type, Map<Type, Derived> variables) {
+    Derived derived = null;
     if (type instanceof Class<?> plain) {
-      codec = ofClass(plain, Map.of());
+      derived = ofClass(plain, Map.of());
     } else if (type instanceof ParameterizedType generic) {
-      codec = ofGeneric(generic, variables);
+      derived = ofGeneric(generic, variables);
     } else if (type instanceof TypeVariable<?> variable) {
-      codec = variables.get(variable);
-      if (codec == null) {
+      derived = variables.get(variable);
+      if (derived == null) {
         throw unsupported(
             type,
             "the type argument of %s is unknown; a generic record must be a component, with concrete arguments"
                 .formatted(variable.getGenericDeclaration()));
       }
     }
-    if (codec == null) {
+    if (derived == null) {
       throw unsupported(type, "it is not a record, sealed interface, enum or built-in type");
     }
-    return (Codec<Object>) codec;
+    return derived;
   }
 
-  private @Nullable Codec<?> ofGeneric(ParameterizedType type, Map<Type, Codec<Object>> variables) {
+  private @Nullable Derived ofGeneric(ParameterizedType type, Map<Type, Derived> variables) {
     Class<?> raw = (Class<?>) type.getRawType();
     Type[] arguments = type.getActualTypeArguments();
-    if (raw == List.class) {
-      return BuiltInCodecs.list(derive(arguments[0], variables));
-    } else if (raw == Set.class) {
-      return BuiltInCodecs.set(derive(arguments[0], variables));
-    } else if (raw == Map.class) {
-      return BuiltInCodecs.map(derive(arguments[0], variables), derive(arguments[1], variables));
-    } else if (raw == Optional.class) {
-      return BuiltInCodecs.optional(derive(arguments[0], variables));
+    if (raw == List.class || raw == Set.class || raw == Map.class || raw == Optional.class) {
+      List<Derived> of = Arrays.stream(arguments).map(each -> derive(each, variables)).toList();
+      Codec<Object> first = of.get(0).codec;
+      Codec<?> codec =
+          switch (raw.getSimpleName()) {
+            case "List" -> BuiltInCodecs.list(first);
+            case "Set" -> BuiltInCodecs.set(first);
+            case "Map" -> BuiltInCodecs.map(first, of.get(1).codec);
+            default -> BuiltInCodecs.optional(first);
+          };
+      List<Part> parts = of.stream().map(each -> new Part("", 1, each.shape)).toList();
+      return Derived.of(codec, Kind.CONTAINER, raw.getSimpleName(), parts);
     }
-    Map<Type, Codec<Object>> bound = new HashMap<>();
+    Map<Type, Derived> bound = new HashMap<>();
     for (int i = 0; raw.isRecord() && i < arguments.length; i++) {
       bound.put(raw.getTypeParameters()[i], derive(arguments[i], variables));
     }
     return ofClass(raw, bound);
   }
 
-  private @Nullable Codec<?> ofClass(Class<?> type, Map<Type, Codec<Object>> variables) {
+  private @Nullable Derived ofClass(Class<?> type, Map<Type, Derived> variables) {
     hasVersions |= RequiredVersions.isMarked(type);
     if (type.isEnum()) {
       return enumeration(type);
     }
     if (!type.isRecord() && !(type.isSealed() && type.isInterface())) {
-      return BuiltInCodecs.of(type);
+      Codec<?> codec = BuiltInCodecs.of(type);
+      // A primitive and its wrapper have one encoding, and so one shape.
+      String name = MethodType.methodType(type).wrap().returnType().getSimpleName();
+      return codec == null ? null : Derived.of(codec, Kind.SCALAR, name, List.of());
     }
     // The nesting depth of a recursive value is up to its sender, and could overflow the stack.
     if (!enclosing.add(type)) {
       throw unsupported(type, "it contains itself");
     }
-    Codec<?> codec = type.isRecord() ? ofRecord(type, variables) : ofSealed(type);
+    Derived derived = type.isRecord() ? ofRecord(type, variables) : ofSealed(type);
     enclosing.remove(type);
-    return codec;
+    return derived;
   }
 
-  private Codec<Object> ofRecord(Class<?> type, Map<Type, Codec<Object>> variables) {
+  private Derived ofRecord(Class<?> type, Map<Type, Derived> variables) {
     RecordComponent[] components = type.getRecordComponents();
     List<Codec<Object>> codecs = new ArrayList<>();
+    List<Part> parts = new ArrayList<>();
     List<Method> accessors = new ArrayList<>();
     Class<?>[] parameters = new Class<?>[components.length];
     Constructor<?> constructor;
     try {
       for (int i = 0; i < components.length; i++) {
-        codecs.add(ofComponent(components[i], variables));
+        Derived component = ofComponent(components[i], variables);
+        String name = components[i].getName();
+        codecs.add(component.codec);
+        parts.add(new Part(name, RequiredVersions.ofField(type, name), component.shape));
         accessors.add(components[i].getAccessor());
         accessors.get(i).setAccessible(true);
         parameters[i] = components[i].getType();
@@ -149,33 +198,69 @@ final class DerivedCodecs {
     } catch (NoSuchMethodException | InaccessibleObjectException e) {
       throw unsupported(type, "its module does not open its package to dev.balsa.raft");
     }
-    return Codec.of(
-        (value, out) -> {
-          out.writeByte(components.length);
-          for (int i = 0; i < components.length; i++) {
-            codecs.get(i).write(component(accessors.get(i), value), out);
-          }
-        },
-        in -> {
-          int count = in.readUnsignedByte();
-          if (count != components.length) {
-            throw new IOException(
-                "%s has %s components, but the stored value has %s"
-                    .formatted(type.getSimpleName(), components.length, count));
-          }
-          Object[] values = new Object[count];
-          for (int i = 0; i < count; i++) {
-            values[i] = codecs.get(i).read(in);
-          }
-          try {
-            return constructor.newInstance(values);
-          } catch (ReflectiveOperationException e) {
-            throw failure(type, e);
-          }
-        });
+    Object[] defaults = defaults(type, parts);
+    int required = (int) parts.stream().filter(part -> part.since() == 1).count();
+    Codec<Object> codec =
+        Codec.of(
+            (value, out) -> {
+              int count = components.length;
+              // Defaults are left out at every version. A command thus has the same bytes before
+              // and after a raise, and in old and new code, which is how a retry is recognized.
+              while (count > required
+                  && (parts.get(count - 1).since() > Encoding.version()
+                      || Defaults.isDefault(component(accessors.get(count - 1), value)))) {
+                count--;
+              }
+              out.writeByte(count);
+              for (int i = 0; i < count; i++) {
+                codecs.get(i).write(component(accessors.get(i), value), out);
+              }
+            },
+            in -> {
+              int count = in.readUnsignedByte();
+              if (count < required || count > components.length) {
+                throw new IOException(
+                    "%s has %s components, but the stored value has %s"
+                        .formatted(type.getSimpleName(), components.length, count));
+              }
+              Object[] values = defaults.clone();
+              for (int i = 0; i < count; i++) {
+                values[i] = codecs.get(i).read(in);
+              }
+              try {
+                return constructor.newInstance(values);
+              } catch (ReflectiveOperationException e) {
+                throw failure(type, e);
+              }
+            });
+    return Derived.of(codec, Kind.RECORD, type.getSimpleName(), parts);
   }
 
-  private Codec<Object> ofComponent(RecordComponent component, Map<Type, Codec<Object>> variables) {
+  /** Null for each component without {@link Since}. */
+  private static Object[] defaults(Class<?> type, List<Part> parts) {
+    Object[] defaults = new Object[parts.size()];
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = parts.get(i);
+      String name = type.getSimpleName() + "." + part.name();
+      if (i > 0 && part.since() < parts.get(i - 1).since()) {
+        throw new IllegalArgumentException(
+            "%s follows a component marked @Since(%s); add new components at the end, in the order of their versions"
+                .formatted(name, parts.get(i - 1).since()));
+      }
+      if (part.since() > 1) {
+        Object absent = Defaults.of(part.shape());
+        if (absent == null) {
+          throw new IllegalArgumentException(
+              "%s is marked @Since, but %s has no default for older data; use Optional<%2$s>"
+                  .formatted(name, part.shape().name()));
+        }
+        defaults[i] = absent;
+      }
+    }
+    return defaults;
+  }
+
+  private Derived ofComponent(RecordComponent component, Map<Type, Derived> variables) {
     try {
       return derive(component.getGenericType(), variables);
     } catch (IllegalArgumentException e) {
@@ -212,12 +297,18 @@ final class DerivedCodecs {
     return new IOException(type.getSimpleName() + " threw " + cause, cause);
   }
 
-  private Codec<Object> ofSealed(Class<?> type) {
+  private Derived ofSealed(Class<?> type) {
     Map<String, Class<?>> subtypes = new TreeMap<>();
     Map<String, Codec<Object>> codecs = new TreeMap<>();
     collectSubtypes(type, subtypes);
-    subtypes.forEach((name, subtype) -> codecs.put(name, derive(subtype, Map.of())));
-    return Codec.of(
+    List<Part> parts = new ArrayList<>();
+    subtypes.forEach(
+        (name, subtype) -> {
+          Derived derived = derive(subtype, Map.of());
+          codecs.put(name, derived.codec);
+          parts.add(new Part(name, RequiredVersions.ofType(subtype), derived.shape));
+        });
+    Codec<Object> codec = Codec.of(
         (value, out) -> {
           Class<?> subtype =
               value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
@@ -225,6 +316,7 @@ final class DerivedCodecs {
           named(type, codecs, subtype.getSimpleName()).write(value, out);
         },
         in -> named(type, codecs, in.readUTF()).read(in));
+    return Derived.of(codec, Kind.SEALED, type.getSimpleName(), parts);
   }
 
   private static void collectSubtypes(Class<?> type, Map<String, Class<?>> subtypes) {
@@ -239,14 +331,16 @@ final class DerivedCodecs {
     }
   }
 
-  private static Codec<Object> enumeration(Class<?> type) {
+  private static Derived enumeration(Class<?> type) {
     Map<String, Object> constants = new TreeMap<>();
     for (Object constant : type.getEnumConstants()) {
       constants.put(((Enum<?>) constant).name(), constant);
     }
-    return Codec.of(
+    Codec<Object> codec = Codec.of(
         (value, out) -> out.writeUTF(((Enum<?>) value).name()),
         in -> named(type, constants, in.readUTF()));
+    List<Part> parts = constants.keySet().stream().map(name -> new Part(name, RequiredVersions.ofField(type, name), Shape.OPAQUE)).toList();
+    return Derived.of(codec, Kind.ENUM, type.getSimpleName(), parts);
   }
 
   private static <V> V named(Class<?> type, Map<String, V> known, String name) throws IOException {

@@ -15,7 +15,24 @@ import org.jspecify.annotations.NullMarked;
 /** The primitives that codecs, log entries and session rows share. */
 @NullMarked
 final class Encoding {
+  /** Per thread, so that it reaches a derived codec through any codec that a user wraps around it. */
+  private static final ThreadLocal<int[]> VERSION =
+      ThreadLocal.withInitial(() -> new int[] {Integer.MAX_VALUE});
+
   private Encoding() {}
+
+  /** The application version that this thread encodes for; by default the highest. */
+  static int version() {
+    return VERSION.get()[0];
+  }
+
+  /** Returns the previous version, which the caller must restore. */
+  static int swapVersion(int version) {
+    int[] current = VERSION.get();
+    int previous = current[0];
+    current[0] = version;
+    return previous;
+  }
 
   interface Content {
     void writeTo(DataOutputStream out) throws IOException;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftNode;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -18,6 +19,13 @@ import org.jspecify.annotations.NullMarked;
 public record GroupSettings(boolean isRecorded, boolean isStrict, List<Long> schemaSteps) {
   /** The settings of a group that has recorded none. */
   public static final GroupSettings NONE = new GroupSettings(false, false, List.of());
+
+  /** The settings as applied on this member; {@link #NONE} if its machine is not typed. */
+  public static GroupSettings of(RaftNode<?> member) {
+    return member.machineControl().orElse(null) instanceof Control control
+        ? control.settings.current()
+        : NONE;
+  }
 
   /** Copies the list. */
   public GroupSettings {

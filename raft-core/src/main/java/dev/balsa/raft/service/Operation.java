@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.model.Status;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -15,6 +17,7 @@ import org.jspecify.annotations.NullMarked;
 sealed interface Operation {
   int VERSION = 1;
   int MAX_KEY_LENGTH = 255;
+  int SETTINGS_KIND = 12;
 
   Codec<Operation> CODEC = Codec.of(Operation::write, Operation::read);
 
@@ -86,8 +89,9 @@ sealed interface Operation {
   /** Raises the application version. Needs feature level 2. */
   record Version(int version) implements Operation {}
 
-  /** Replaces the group's settings. Needs feature level 3. */
-  record Settings(boolean isStrict, List<Long> schemaSteps) implements Operation {}
+  /** Replaces the group's settings; null keeps the recorded shapes. Needs feature level 3. */
+  record Settings(boolean isStrict, List<Long> schemaSteps, @Nullable Shapes shapes)
+      implements Operation {}
 
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
@@ -137,11 +141,14 @@ sealed interface Operation {
       out.writeByte(11);
       out.writeInt(raise.version());
     } else if (operation instanceof Settings settings) {
-      out.writeByte(12);
+      out.writeByte(SETTINGS_KIND);
       out.writeBoolean(settings.isStrict());
       out.writeInt(settings.schemaSteps().size());
       for (long step : settings.schemaSteps()) {
         out.writeLong(step);
+      }
+      if (settings.shapes() != null) {
+        out.write(settings.shapes().bytes());
       }
     } else {
       out.writeByte(6);
@@ -168,7 +175,8 @@ sealed interface Operation {
       case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 10 -> new Time(in.readLong(), in.readLong());
       case 11 -> new Version(in.readInt());
-      case 12 -> new Settings(in.readBoolean(), readLongs(in));
+      case SETTINGS_KIND ->
+          new Settings(in.readBoolean(), readLongs(in), in.available() > 0 ? Shapes.read(in) : null);
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

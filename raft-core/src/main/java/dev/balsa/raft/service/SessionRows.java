@@ -173,7 +173,8 @@ final class SessionRows {
     crc.update(key);
     crc.update(value);
     checksum += sign * crc.getValue();
-    bytes += sign * ((long) key.length + value.length + ROW_OVERHEAD);
+    // Record shapes can be larger than a low maxBytes, which would then reject every session.
+    bytes += key[0] == SETTINGS ? 0 : sign * ((long) key.length + value.length + ROW_OVERHEAD);
     sessions += key[0] == SESSION ? sign : 0;
     changed.add(key);
   }

@@ -10,8 +10,12 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Names the {@linkplain Versioned application version} that introduced a record, sealed interface,
- * enum or enum constant. A {@link TypedClient} rejects a command that contains it, without
- * proposing it, while the group uses a lower version.
+ * enum, enum constant or trailing record component. A {@link TypedClient} rejects a command that
+ * contains it, without proposing it, while the group uses a lower version.
+ *
+ * <p>A component has its default in older data: false, zero, or an empty string, array, {@code
+ * Optional} or collection. The record's constructor must accept that, and a command with the default
+ * needs no raise. Below the version, the component is left out of stored results and snapshots.
  */
 @NullMarked
 @Documented

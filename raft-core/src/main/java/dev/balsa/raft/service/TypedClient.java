@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Futures fail with {@link RefusedException} or {@link RejectedException} if no attempt of that
  * call was applied, and otherwise with {@link OutcomeUnknownException}. A command that does not
- * decode after encoding is rejected before it is proposed.
+ * decode after encoding, or that the group's recorded shapes lack, is rejected before it is proposed.
  *
  * <p><b>Threads.</b> Safe for any thread. Futures complete as those of {@link RaftNode} do, so
  * their callbacks must not block.
@@ -217,6 +218,10 @@ public final class TypedClient<C, R> {
     return call(
         first -> {
           Call.Attempt<R> attempt = request.apply(payload, first);
+          Shape shape = DerivedCodecs.shapeOf(commands);
+          if (shape.kind() != Shape.Kind.OPAQUE) {
+            attempt = ShapeGate.guard(attempt, shape, command);
+          }
           return required <= 1
               ? attempt
               : new VersionedAttempt<>(attempt, command.getClass().getSimpleName(), required);

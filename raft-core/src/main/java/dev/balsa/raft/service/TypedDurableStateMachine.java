@@ -74,6 +74,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     SessionRows imported = TypedStateMachine.readSessions(in);
     try {
       control.load(imported);
+      control.settings.onState();
       importDatabase(in, imported.copy(), index);
       table.restore(imported);
       control.publish();
@@ -87,6 +88,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final long open(MachineContext context) throws IOException {
     try {
       long index = openDatabase(context);
+      if (index > 0) {
+        control.settings.onState();
+      }
       loadStoredRows();
       return index;
     } catch (Exception e) {
@@ -117,6 +121,7 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
   public final void install(Path directory, long index) throws IOException {
     try {
       installDatabase(directory, index);
+      control.settings.onState();
       loadStoredRows();
     } catch (Exception e) {
       throw asIoException(e);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
@@ -27,12 +29,18 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   private static final Logger LOG = LoggerFactory.getLogger(TypedMachine.class);
 
   final SessionTable<R> table;
-  final Control control = new Control(this);
+  final Control control;
   private final Codec<C> commands;
 
   TypedMachine(Codec<C> commands, Codec<R> results) {
+    this(commands, results, Shape.OPAQUE);
+  }
+
+  TypedMachine(Codec<C> commands, Codec<R> results, Shape state) {
     this.commands = Objects.requireNonNull(commands, "commands");
-    this.table = new SessionTable<>(Objects.requireNonNull(results, "results"));
+    Objects.requireNonNull(results, "results");
+    this.control = new Control(this, Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
+    this.table = new SessionTable<>(control.atVersionInUse(results));
   }
 
   /**
@@ -90,6 +98,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       return onUndecodable(index, e);
     }
     if (operation instanceof Operation.Command carrier) {
+      control.settings.onState();
       return table.applyCommand(
           carrier, index, () -> execute(Objects.requireNonNull(command), index));
     }
@@ -140,7 +149,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   /** The group's replicated settings, as of the entry that is being applied. */
   protected final GroupSettings groupSettings() {
-    return control.settings;
+    return control.settings.current();
   }
 
   /**

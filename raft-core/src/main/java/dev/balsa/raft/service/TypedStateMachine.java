@@ -31,7 +31,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   /** Takes the codecs of the commands, the results and the state. */
   protected TypedStateMachine(Codec<C> commands, Codec<R> results, Codec<S> states) {
-    super(commands, results);
+    super(commands, results, DerivedCodecs.shapeOf(states));
     this.states = Objects.requireNonNull(states, "states");
   }
 
@@ -53,6 +53,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   public final Snapshot snapshot() {
     Map<byte[], byte[]> rows = table.rows.copy();
     S state = state();
+    int version = control.appliedVersion;
     return stream -> {
       DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
       out.writeByte(VERSION);
@@ -61,7 +62,13 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
         Encoding.writeBytes(row.getKey(), out);
         Encoding.writeBytes(row.getValue(), out);
       }
-      states.write(state, out);
+      // Members that run older code may receive this snapshot.
+      int previous = Encoding.swapVersion(version);
+      try {
+        states.write(state, out);
+      } finally {
+        Encoding.swapVersion(previous);
+      }
       out.flush();
     };
   }
@@ -71,6 +78,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
     SessionRows rows = readSessions(in);
     control.load(rows);
+    control.settings.onState();
     S state = states.read(in);
     Encoding.requireEnd(in);
     restoreState(state);

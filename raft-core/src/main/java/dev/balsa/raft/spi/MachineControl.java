@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import org.jspecify.annotations.Nullable;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -43,4 +48,45 @@ public interface MachineControl {
    * #NO_DEADLINE}.
    */
   long deadlineMillis();
+
+  /** The machine's part in recording the group's settings; empty if it takes none. */
+  default Optional<Settings> settingsControl() {
+    return Optional.empty();
+  }
+
+  /**
+   * Compares what the members of a group state (strict mode, schema steps and record shapes) with
+   * what its log has recorded. All bytes are opaque to the host. For any thread.
+   */
+  interface Settings {
+    /** Whether the machine has no state and no settings, and has applied no command. */
+    boolean isNewGroup();
+
+    /** Whether this member states something other than the recorded settings. */
+    boolean wantsChange(boolean strict);
+
+    /** What this member states. */
+    byte[] statement(boolean strict);
+
+    /** The command that records what all these statements agree on; null if that is nothing new. */
+    byte @Nullable [] entry(Collection<byte[]> statements, boolean includesShapes);
+
+    /**
+     * If no shapes are recorded for the version in use: the members whose records conflict with
+     * those of a majority of {@code members}, each with the majority's for {@link #checkShapes}.
+     */
+    Map<Long, byte[]> outliers(Map<Long, byte[]> statements, int members);
+
+    /** Whether any codec of this machine is derived from records. Constant. */
+    boolean hasShapes();
+
+    /** The recorded shapes, for another member's {@link #checkShapes}; null if there are none. */
+    byte @Nullable [] recordedShapes();
+
+    /** Whether this command records shapes. */
+    boolean carriesShapes(byte[] command);
+
+    /** Throws, naming the record, if this machine conflicts with the shapes in the command. */
+    void checkShapes(byte[] command) throws IOException;
+  }
 }

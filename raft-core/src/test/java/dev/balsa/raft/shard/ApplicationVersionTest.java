@@ -77,7 +77,7 @@ class ApplicationVersionTest {
         .isEqualTo(2);
     assertThat(codec.requiredVersion(new Paint(Map.of("a", Optional.of(Color.BLUE)), List.of())))
         .isEqualTo(3);
-    assertThatThrownBy(() -> Codec.of(Grown.class))
-        .hasMessageContainingAll("Grown.added", "add a new record");
+    assertThat(Codec.of(Grown.class).requiredVersion(new Grown(1, 0))).isEqualTo(1);
+    assertThat(Codec.of(Grown.class).requiredVersion(new Grown(1, 5))).isEqualTo(2);
   }
 }

@@ -115,9 +115,14 @@ public final class GroupCore {
     input().stepNoCopy(message);
   }
 
-  /** {@code check} runs before each {@link #propose}, and can refuse it. */
+  /** {@code check} runs before each {@link #propose}, after earlier checks, and can refuse it. */
   public void beforeProposal(Supplier<@Nullable Refusal> check) {
-    beforeProposal = check;
+    Supplier<@Nullable Refusal> earlier = beforeProposal;
+    beforeProposal =
+        () -> {
+          Refusal refusal = earlier.get();
+          return refusal == null ? check.get() : refusal;
+        };
   }
 
   public ProposeResult propose(List<byte[]> commands) {

@@ -34,6 +34,7 @@ public final class MemberQueries implements GroupPart {
 
   public static final int STATE_CHECK = 2;
   public static final int SKIP = 3;
+  public static final int SHAPES = 12;
 
   private final HostContext context;
   private final GroupCore core;
@@ -108,6 +109,12 @@ public final class MemberQueries implements GroupPart {
     Query query = new Query(topic, question);
     open.put(query.id, query);
     return query;
+  }
+
+  /** Sends one member a question that needs no answer. The caller checks the feature level. */
+  public void notify(MemberId to, int topic, byte[] question) {
+    RequestId id = new RequestId(context.identity.bootEpoch(), context.pollsSent.incrementAndGet());
+    send(to, id, false, topic, question);
   }
 
   @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.node.control.SettingsRecorder;
+import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
@@ -146,6 +148,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
     MemberQueries queries = new MemberQueries(context, core);
+    MachineControl.Settings settings = control == null ? null : control.settingsControl().orElse(null);
+    ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
+    SettingsRecorder.Hooks hooks = new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
@@ -163,6 +168,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             polls,
             queries,
             sleep,
+            shapes,
+            settings == null ? null : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),
             control == null || !control.usesTime()
                 ? null
                 : new TimeStamper(
@@ -374,8 +381,12 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     Message message = taken.message;
     if (core.isOfOtherFounding(message)) {
       onOtherFounding(message);
-      return;
+    } else {
+      deliver(message);
     }
+  }
+
+  private void deliver(Message message) {
     for (GroupPart part : parts.intercept) {
       if (part.intercept(message)) {
         return;

@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.ProposeResult;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.SoftState;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs a typed group's settings once its members state the same ones.
+ *
+ * <p>Only a leader whose own statement differs from the recorded settings polls the members: when
+ * it is elected, when the configuration or version changes, when a follower reports a difference,
+ * and otherwise at growing intervals. Polls do not wake a sleeping group. In a new group, commands
+ * wait for the first poll.
+ *
+ * <p><b>Threads.</b> The loop's alone. Times are in ticks.
+ */
+@NullMarked
+public final class SettingsRecorder implements GroupPart {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  /** The questions: "state your settings", and "mine differ from the recorded ones". */
+  private static final byte STATE = 0;
+
+  private static final byte CHANGED = 1;
+
+  /** Forwarded commands beyond this are dropped, as the network might drop them. */
+  private static final long MAX_HELD_BYTES = 16 << 20;
+
+  /** In election timeouts. */
+  private static final int HOLD_TIMEOUTS = 2;
+
+  private static final int MAX_PAUSE_TIMEOUTS = 64;
+
+  /** What the recorder needs from the other parts of its group. */
+  public record Hooks(Runnable wake, Runnable releaseProposals, Consumer<Message> deliver) {}
+
+  private final HostContext context;
+  private final GroupHandle group;
+  private final GroupCore core;
+  private final MemberQueries queries;
+  private final ShapeChecks checks;
+  private final MachineControl control;
+  private final MachineControl.Settings settings;
+  private final Hooks hooks;
+  private final boolean strict;
+
+  /** Forwarded commands that wait. Refusing them would be unsafe if one is a copy. */
+  private final Queue<Propose> held = new ArrayDeque<>();
+
+  private long heldBytes;
+  private boolean holdsOwn;
+  private long holdEndsAt;
+
+  private boolean leads;
+  private long term = -1;
+  private long reportedTerm = -1;
+
+  /** Until this index is applied, the log may hold settings that the machine does not show. */
+  private long barrier;
+
+  private MemberQueries.@Nullable Query poll;
+  private long polledAt;
+  private long askedAt;
+  private long dueAt;
+  private int pauseTimeouts = 1;
+  private boolean areShapesTooLarge;
+
+  /** The last committed configuration that allows polls, and the application version. */
+  private @Nullable EntryId configuration;
+
+  private int version;
+
+  public SettingsRecorder(
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      MemberQueries queries,
+      ShapeChecks checks,
+      MachineControl control,
+      Hooks hooks) {
+    this.context = context;
+    this.group = group;
+    this.core = core;
+    this.queries = queries;
+    this.checks = checks;
+    this.control = control;
+    this.settings = control.settingsControl().orElseThrow();
+    this.hooks = hooks;
+    this.strict = context.options.strict();
+    queries.answer(MemberQueries.SETTINGS, this::onQuestion);
+    core.beforeProposal(this::beforeProposal);
+  }
+
+  private void onQuestion(long from, byte[] question, Consumer<byte[]> reply) {
+    if (question.length == 1 && question[0] == STATE) {
+      reply.accept(settings.statement(strict));
+    } else if (question.length == 1 && question[0] == CHANGED) {
+      pollSoon();
+      if (poll != null) {
+        poll.answers.remove(from); // it may be from before a restart
+        askedAt = -1;
+      }
+    }
+  }
+
+  private void pollSoon() {
+    dueAt = 0;
+    pauseTimeouts = 1;
+  }
+
+  // ---------------------------------------------------------------- a new group's commands
+
+  private @Nullable Refusal beforeProposal() {
+    if (!mustHold()) {
+      return null;
+    }
+    // The proposer keeps commands that are refused for this reason, and tries them again.
+    holdsOwn = true;
+    return new Refusal(Refusal.Reason.TRANSFERRING, context.identity.member().id());
+  }
+
+  @Override
+  public boolean intercept(Message message) {
+    if (!(message instanceof Propose forwarded) || (held.isEmpty() && !mustHold())) {
+      return false;
+    }
+    if (heldBytes < MAX_HELD_BYTES) {
+      held.add(forwarded);
+      heldBytes += Entry.OVERHEAD_BYTES;
+      forwarded.payloads().forEach(command -> heldBytes += Entry.OVERHEAD_BYTES + command.length);
+    }
+    return true;
+  }
+
+  /** A command that came first would run without strict mode, and be replayed unchecked. */
+  private boolean mustHold() {
+    if (!settings.isNewGroup() || !settings.wantsChange(strict)) {
+      return false;
+    }
+    Status status = core.status();
+    if (status.role() != RoleType.LEADER) {
+      return false;
+    }
+    advance(status);
+    Membership members = status.membership();
+    boolean isLevelOpen =
+        !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
+    // An open level needs every founder. Only the preset waits for one that is down.
+    return group.ticks() < holdEndsAt
+        && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL
+            || (isLevelOpen && (strict || members.members().stream().allMatch(this::isUp))));
+  }
+
+  private boolean isUp(Member member) {
+    return member.id() == context.identity.member().id()
+        || context.transport.isReachable(member.id());
+  }
+
+  // ---------------------------------------------------------------- polls
+
+  @Override
+  public void beforeTick() {
+    if (!leads || !settings.wantsChange(strict)) {
+      stop();
+      dueAt = 0;
+    } else if (poll != null || dueAt <= group.ticks()) {
+      advance(core.status());
+    }
+    if ((holdsOwn || !held.isEmpty()) && !mustHold()) {
+      List<Propose> released = List.copyOf(held);
+      held.clear();
+      heldBytes = 0;
+      holdsOwn = false;
+      released.forEach(hooks.deliver);
+      hooks.releaseProposals.run();
+    }
+  }
+
+  private void advance(Status status) {
+    long now = group.ticks();
+    if (status.role() != RoleType.LEADER) {
+      return;
+    }
+    if (term != status.hardState().term()) {
+      stop();
+      pollSoon();
+      term = status.hardState().term();
+      barrier = status.last().index();
+      holdEndsAt = now + (long) HOLD_TIMEOUTS * context.options.electionTicks();
+    }
+    noteChanges(status);
+    if (!MemberQueries.isAvailable(status)) {
+      stop();
+      dueAt = NEVER;
+      return;
+    }
+    if (poll == null) {
+      if (now < dueAt || status.appliedIndex() < barrier) {
+        return;
+      }
+      poll = queries.open(MemberQueries.SETTINGS, new byte[] {STATE});
+      polledAt = now;
+      askedAt = -1;
+    }
+    if (askedAt < 0 || now - askedAt >= context.options.heartbeatTicks()) {
+      askedAt = now;
+      poll.ask();
+    }
+    Map<Long, byte[]> answers = new TreeMap<>(poll.answers);
+    boolean isOverdue = now - polledAt >= context.options.electionTicks();
+    if (isOverdue
+        || status.membership().members().stream()
+            .allMatch(member -> answers.containsKey(member.id()) || !isUp(member))) {
+      decide(status, answers, isOverdue);
+    }
+  }
+
+  private void decide(Status status, Map<Long, byte[]> answers, boolean isOverdue) {
+    Membership members = status.membership();
+    boolean isComplete = members.members().stream().allMatch(m -> answers.containsKey(m.id()));
+    long voters = answers.keySet().stream().filter(members.voters()::contains).count();
+    // A member that is down may run other code. Only a group without data does not wait for it.
+    boolean mayDecide =
+        isComplete || (settings.isNewGroup() && 2 * voters > members.voters().size());
+    settings.outliers(answers, members.members().size()).forEach(checks::send);
+    byte[] entry =
+        mayDecide ? settings.entry(answers.values(), isComplete && !areShapesTooLarge) : null;
+    if (group.isOut() || (entry != null && !append(entry) && !isOverdue)) {
+      return; // the next iteration tries again
+    }
+    stop();
+    holdEndsAt = 0;
+    dueAt = group.ticks() + (long) pauseTimeouts * context.options.electionTicks();
+    pauseTimeouts = Math.min(2 * pauseTimeouts, MAX_PAUSE_TIMEOUTS);
+  }
+
+  private boolean append(byte[] entry) {
+    hooks.wake.run();
+    ProposeResult result = core.proposeUnchecked(List.of(entry));
+    if (result.isAccepted()) {
+      barrier = result.first().index();
+    } else if (result.refusal().reason() == Refusal.Reason.TOO_LARGE && !areShapesTooLarge) {
+      areShapesTooLarge = true;
+      LOG.warn(
+          "member {}: group {}: its record shapes take {} bytes, so changes to them are not detected; raise maxCommandBytes",
+          context.identity.member(),
+          group.id(),
+          entry.length);
+    }
+    return result.isAccepted();
+  }
+
+  /** Answers count only for the configuration in which they were asked. */
+  private void noteChanges(Status status) {
+    EntryId current = MemberQueries.isAvailable(status) ? status.membership().id() : null;
+    if (!Objects.equals(current, configuration) || version != control.version()) {
+      configuration = current;
+      version = control.version();
+      stop();
+      pollSoon();
+    }
+  }
+
+  @Override
+  public void onStatus(Status status) {
+    if (!settings.wantsChange(strict)) {
+      return;
+    }
+    noteChanges(status);
+    Member leader = status.membership().member(status.leader());
+    if (leader != null
+        && status.role() == RoleType.FOLLOWER
+        && reportedTerm != status.hardState().term()
+        && MemberQueries.isAvailable(status)) {
+      reportedTerm = status.hardState().term();
+      queries.notify(leader.memberId(), MemberQueries.SETTINGS, new byte[] {CHANGED});
+    }
+  }
+
+  @Override
+  public void onSoftState(SoftState before, SoftState now) {
+    leads = now.role() == RoleType.LEADER;
+    reportedTerm = -1;
+    dueAt = 0;
+  }
+
+  @Override
+  public long dueTick() {
+    if (holdsOwn || !held.isEmpty() || poll != null) {
+      return EACH_TICK;
+    }
+    if (!leads || !settings.wantsChange(strict)) {
+      return NEVER;
+    }
+    return dueAt <= group.ticks() ? EACH_TICK : dueAt;
+  }
+
+  @Override
+  public void stop() {
+    if (poll != null) {
+      poll.close();
+      poll = null;
+    }
+  }
+}

@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shapes;
+import dev.balsa.raft.spi.MachineControl;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The settings and record shapes that a group has logged, and those that this member states. A
+ * statement and the stored row both have the format of the log entry.
+ *
+ * <p><b>Threads.</b> The one that applies commands changes it; any may read it.
+ */
+@NullMarked
+final class RecordedSettings implements MachineControl.Settings {
+  private static final Logger LOG = LoggerFactory.getLogger(RecordedSettings.class);
+  private static final byte[] ROW = {SessionRows.SETTINGS};
+
+  private final Shapes ownShapes;
+  private volatile List<Long> ownSchema = List.of();
+  private volatile int version = 1;
+  private volatile GroupSettings current = GroupSettings.NONE;
+  private volatile Shapes shapes = Shapes.NONE;
+
+  /** Whether this member's schema or shapes differ from the recorded ones. */
+  private volatile boolean differs;
+
+  private volatile boolean hasState;
+
+  RecordedSettings(Shapes own) {
+    if (own.isRecordable()) {
+      ownShapes = own;
+    } else {
+      LOG.warn(
+          "the records of the commands {} take over {} bytes to describe, or nest too deeply; changes to them are not detected",
+          own.commands().name(),
+          Shapes.MAX_BYTES);
+      ownShapes = Shapes.NONE;
+    }
+    compare();
+  }
+
+  GroupSettings current() {
+    return current;
+  }
+
+  Shapes shapes() {
+    return shapes;
+  }
+
+  boolean statesCommands() {
+    return ownShapes.commands().kind() != Shape.Kind.OPAQUE;
+  }
+
+  void load(SessionRows rows, List<Long> schema) throws IOException {
+    byte[] stored = rows.get(ROW);
+    ownSchema = List.copyOf(schema);
+    if (stored == null) {
+      current = GroupSettings.NONE;
+      shapes = Shapes.NONE;
+      compare();
+    } else {
+      set((Operation.Settings) Operation.CODEC.decode(stored));
+    }
+  }
+
+  void apply(Operation.Settings entry, SessionRows rows) throws IOException {
+    Operation.Settings merged =
+        new Operation.Settings(
+            current.isStrict() || entry.isStrict(),
+            entry.schemaSteps(),
+            entry.shapes() == null ? shapes : entry.shapes());
+    set(merged);
+    rows.put(ROW, Operation.CODEC.encode(merged));
+  }
+
+  private void set(Operation.Settings settings) throws IOException {
+    Shapes next = Objects.requireNonNullElse(settings.shapes(), Shapes.NONE);
+    require(next);
+    shapes = next;
+    current = new GroupSettings(true, settings.isStrict(), settings.schemaSteps());
+    compare();
+  }
+
+  void onVersion(int inUse) {
+    version = inUse;
+    compare();
+  }
+
+  /** The machine has applied a command, or holds a state. */
+  void onState() {
+    if (!hasState) {
+      hasState = true;
+    }
+  }
+
+  private void compare() {
+    differs = !ownSchema.equals(current.schemaSteps()) || !ownShapes.at(version).equals(shapes);
+  }
+
+  private void require(Shapes recorded) throws IOException {
+    // Other records would decode the same bytes differently, or write bytes that stop the peers.
+    String conflict = ownShapes.conflictWith(recorded);
+    if (conflict != null) {
+      throw new IOException(
+          "this member's records do not match the group's: %s. Start it with the records that the other members have; its data is kept. To extend a record, append a component with @Since"
+              .formatted(conflict));
+    }
+  }
+
+  @Override
+  public boolean isNewGroup() {
+    return !hasState && !current.isRecorded();
+  }
+
+  @Override
+  public boolean wantsChange(boolean strict) {
+    return differs || (strict && !current.isStrict());
+  }
+
+  @Override
+  public byte[] statement(boolean strict) {
+    return Operation.CODEC.encode(new Operation.Settings(strict, ownSchema, ownShapes));
+  }
+
+  @Override
+  public byte @Nullable [] entry(Collection<byte[]> statements, boolean includesShapes) {
+    List<Operation.Settings> all =
+        statements.stream().map(RecordedSettings::parse).filter(Objects::nonNull).toList();
+    if (all.isEmpty() || all.size() < statements.size()) {
+      return null;
+    }
+    GroupSettings now = current;
+    boolean strict = now.isStrict() || all.stream().allMatch(Operation.Settings::isStrict);
+    List<List<Long>> schemas = all.stream().map(Operation.Settings::schemaSteps).distinct().toList();
+    List<Long> schema = schemas.size() == 1 ? schemas.get(0) : now.schemaSteps();
+    List<Shapes> stated = all.stream().map(this::usableShapes).distinct().toList();
+    boolean hasShapes =
+        includesShapes
+            && stated.size() == 1
+            && !stated.get(0).equals(shapes);
+    if (strict == now.isStrict() && schema.equals(now.schemaSteps()) && !hasShapes) {
+      return null;
+    }
+    return Operation.CODEC.encode(
+        new Operation.Settings(strict, schema, hasShapes ? stated.get(0) : null));
+  }
+
+  @Override
+  public Map<Long, byte[]> outliers(Map<Long, byte[]> statements, int members) {
+    Map<Long, byte[]> outliers = new TreeMap<>();
+    if (shapes.version() >= version) {
+      return outliers; // each member checks itself against the recorded shapes
+    }
+    Map<Long, Shapes> stated = new TreeMap<>();
+    statements.forEach((member, bytes) -> stated.put(member, usableShapes(parse(bytes))));
+    for (Shapes common : stated.values()) {
+      if (2 * Collections.frequency(stated.values(), common) > members) {
+        stated.forEach(
+            (member, theirs) -> {
+              // One direction alone is an addition, which a rolling deploy may make.
+              if (theirs.conflictWith(common) != null && common.conflictWith(theirs) != null) {
+                outliers.put(member, entryOf(common));
+              }
+            });
+        break;
+      }
+    }
+    return outliers;
+  }
+
+  private Shapes usableShapes(Operation.@Nullable Settings statement) {
+    Shapes stated = statement == null ? null : statement.shapes();
+    return stated == null ? Shapes.NONE : stated.at(version);
+  }
+
+  @Override
+  public byte @Nullable [] recordedShapes() {
+    Shapes recorded = shapes;
+    return recorded.equals(Shapes.NONE) ? null : entryOf(recorded);
+  }
+
+  private static byte[] entryOf(Shapes shapes) {
+    return Operation.CODEC.encode(new Operation.Settings(false, List.of(), shapes));
+  }
+
+  @Override
+  public boolean hasShapes() {
+    return !ownShapes.equals(Shapes.NONE);
+  }
+
+  @Override
+  public boolean carriesShapes(byte[] entry) {
+    Operation.Settings settings = parse(entry);
+    return settings != null && settings.shapes() != null;
+  }
+
+  @Override
+  public void checkShapes(byte[] entry) throws IOException {
+    Operation.Settings settings = parse(entry);
+    Shapes carried = settings == null ? null : settings.shapes();
+    if (carried != null) {
+      require(carried);
+    }
+  }
+
+  /** Null for another kind of entry, or malformed bytes. */
+  private static Operation.@Nullable Settings parse(byte[] bytes) {
+    try {
+      return bytes.length > 1 && bytes[1] == Operation.SETTINGS_KIND
+          ? (Operation.Settings) Operation.CODEC.decode(bytes)
+          : null;
+    } catch (IOException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shapes;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps a member from proposing a command that its peers cannot decode, which would stop them.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+final class ShapeGate {
+  private final RecordedSettings settings;
+
+  /** Attempts in order of arrival. Each has a read in flight, so the node's limits bound them. */
+  private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+  /** Whether this member has applied all that was committed when it started. */
+  private volatile boolean isCaughtUp;
+
+  private boolean isDraining;
+  private volatile Comparison last = new Comparison(Shape.OPAQUE, Shapes.NONE);
+
+  ShapeGate(RecordedSettings settings) {
+    this.settings = settings;
+  }
+
+  /** Makes {@code attempt} only if its member's gate admits the command. */
+  static <R> Call.Attempt<R> guard(Call.Attempt<R> attempt, Shape codec, Object command) {
+    return new Call.Attempt<>() {
+      @Override
+      public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+        if (!(node.machineControl().orElse(null) instanceof Control control)
+            || !control.settings.statesCommands()) {
+          return attempt.make(node);
+        }
+        ShapeGate gate = control.gate;
+        if (gate.isCaughtUp && gate.rejection(codec, command) == null) {
+          return attempt.make(node);
+        }
+        return gate.afterCatchUp(
+            node,
+            () -> {
+              RejectedException rejection = gate.rejection(codec, command);
+              return rejection == null
+                  ? attempt.make(node)
+                  : CompletableFuture.completedFuture(Applied.rejected(rejection, 0, null));
+            });
+      }
+
+      @Override
+      public boolean renew(RejectedException rejection, long index, boolean maybeApplied) {
+        return attempt.renew(rejection, index, maybeApplied);
+      }
+    };
+  }
+
+  /** The shapes may be in entries that this member has not applied yet. */
+  private <T> CompletableFuture<T> afterCatchUp(
+      RaftNode<?> node, Supplier<CompletableFuture<T>> next) {
+    CompletableFuture<Long> read = node.readIndex();
+    CompletableFuture<Long> turn = read.newIncompleteFuture();
+    CompletableFuture<T> result = turn.thenCompose(unused -> next.get());
+    Runnable proceed = () -> turn.complete(0L);
+    synchronized (this) {
+      waiting.add(proceed);
+    }
+    var unused =
+        read.whenComplete(
+            (index, failure) -> {
+              if (failure == null) {
+                drain();
+              } else if (withdraw(proceed)) {
+                turn.completeExceptionally(failure);
+              }
+            });
+    return result;
+  }
+
+  private synchronized boolean withdraw(Runnable attempt) {
+    return waiting.remove(attempt);
+  }
+
+  /** The gate opens only when none waits, so that a later command cannot overtake an earlier one. */
+  private void drain() {
+    synchronized (this) {
+      if (isDraining) {
+        return;
+      }
+      isDraining = true;
+    }
+    for (Runnable next = poll(); next != null; next = poll()) {
+      next.run();
+    }
+  }
+
+  private synchronized @Nullable Runnable poll() {
+    Iterator<Runnable> all = waiting.iterator();
+    if (!all.hasNext()) {
+      isDraining = false;
+      isCaughtUp = true;
+      return null;
+    }
+    Runnable first = all.next();
+    all.remove();
+    return first;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // comparing the trees is the cost that this avoids
+  private @Nullable RejectedException rejection(Shape codec, Object command) {
+    Shapes recorded = settings.shapes();
+    Comparison known = last;
+    if (known.codec != codec || known.recorded != recorded) {
+      known = new Comparison(codec, recorded);
+      last = known;
+    }
+    if (known.conflict != null) {
+      return new RejectedException(
+          Reason.INVALID_COMMAND,
+          "the client's records do not match the group's: %s. Use the state machine's codec"
+              .formatted(known.conflict));
+    }
+    String unknown =
+        known.isSame
+            ? null
+            : RequiredVersions.unrecorded(command, recorded.commands(), recorded.version());
+    return unknown == null
+        ? null
+        : new RejectedException(
+            Reason.VERSION_TOO_LOW,
+            "not all members are known to have %s; start all of them with the same records, then try again"
+                .formatted(unknown));
+  }
+
+  private static final class Comparison {
+    final Shape codec;
+    final Shapes recorded;
+    final @Nullable String conflict;
+    final boolean isSame;
+
+    Comparison(Shape codec, Shapes recorded) {
+      this.codec = codec;
+      this.recorded = recorded;
+      this.conflict = codec.conflictWith(recorded.commands(), recorded.version());
+      this.isSame = codec.at(recorded.version()).equals(recorded.commands());
+    }
+  }
+}

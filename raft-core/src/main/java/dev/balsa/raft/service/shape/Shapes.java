@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service.shape;
+
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shapes of a machine's three codecs. Immutable.
+ *
+ * @param version the application version above which parts were left out
+ */
+@NullMarked
+public record Shapes(int version, Shape commands, Shape results, Shape state) {
+  /** No codec is derived. */
+  public static final Shapes NONE = new Shapes(0, Shape.OPAQUE, Shape.OPAQUE, Shape.OPAQUE);
+
+  /** Larger shapes are not recorded, because they travel in one message. */
+  public static final int MAX_BYTES = 256 << 10;
+
+  /** All that a binary knows, of any version. */
+  public static Shapes of(Shape commands, Shape results, Shape state) {
+    return new Shapes(0, commands, results, state).at(Integer.MAX_VALUE);
+  }
+
+  /**
+   * What a group may contain at an application version. Later parts are not recorded, so a binary
+   * that adds them can be rolled back until the raise.
+   */
+  public Shapes at(int inUse) {
+    return roots().stream().allMatch(Shape.OPAQUE::equals)
+        ? NONE
+        : new Shapes(inUse, commands.at(inUse), results.at(inUse), state.at(inUse));
+  }
+
+  /** Why a binary with these shapes must not run a group with those; null if it may. */
+  public @Nullable String conflictWith(Shapes recorded) {
+    List<String> roles = List.of("commands", "results", "state");
+    for (int i = 0; i < roles.size(); i++) {
+      String conflict = roots().get(i).conflictWith(recorded.roots().get(i), recorded.version);
+      if (conflict != null) {
+        return "in its " + roles.get(i) + ", " + conflict;
+      }
+    }
+    return null;
+  }
+
+  public boolean isRecordable() {
+    return roots().stream().allMatch(root -> root.depth() <= Shape.MAX_DEPTH)
+        && bytes().length <= MAX_BYTES;
+  }
+
+  private List<Shape> roots() {
+    return List.of(commands, results, state);
+  }
+
+  public byte[] bytes() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.writeInt(version);
+      for (Shape root : roots()) {
+        root.write(out);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  public static Shapes read(DataInputStream in) throws IOException {
+    return new Shapes(in.readInt(), Shape.read(in, 1), Shape.read(in, 1), Shape.read(in, 1));
+  }
+}
