@@ -157,6 +157,12 @@ public final class HostMetrics {
   /** Bytes verified by the background scrub. */
   public final Counter bytesScrubbed;
 
+  /** State checks that this member ran to their end. */
+  public final Counter stateChecks;
+
+  /** Bytes hashed for state checks. */
+  public final Counter stateCheckBytes;
+
   /** Bytes of snapshots written here. */
   public final Counter snapshotBytesWritten;
 
@@ -231,6 +237,8 @@ public final class HostMetrics {
     repairsCompleted = new Counter(meters.repairsCompleted);
     entriesRepaired = new Counter(meters.entriesRepaired);
     bytesScrubbed = new Counter(meters.bytesScrubbed);
+    stateChecks = new Counter(meters.stateChecks);
+    stateCheckBytes = new Counter(meters.stateCheckBytes);
     snapshotBytesWritten = new Counter(meters.snapshotBytesWritten);
     checkpointsMade = new Counter(meters.checkpointsMade);
     checkpointBytesSent = new Counter(meters.checkpointBytesSent);

@@ -437,6 +437,55 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Compares the replicas, from any member: each hashes its state and sessions at one log index, in
+   * the background. Completes when all have a result or are given up, which takes as long as
+   * hashing the state does. The result also updates {@link #oddMembers} on all members. No replica
+   * is changed or replaced.
+   *
+   * <p>Refused with {@code INVALID_CHANGE} without a typed state machine or feature level 3.
+   * Otherwise it fails as {@link #propose} does. Safe to repeat. A call during a check waits for
+   * the next one.
+   */
+  public CompletableFuture<StateCheck> checkState() {
+    HostFuture<StateCheck> future = newFuture();
+    if (loop.checks() == null) {
+      String why = "a state check needs a typed state machine";
+      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
+    }
+    RequestGate gate = loop.gates().requests;
+    if (!gate.maybeEnter(0)) {
+      return refuseAsOverloaded(future, gate);
+    }
+    var unused =
+        loop.checks()
+            .request()
+            .whenComplete(
+                (result, failure) -> {
+                  gate.leave(0);
+                  if (failure == null) {
+                    future.complete(result);
+                  } else {
+                    future.completeExceptionally(failure);
+                  }
+                });
+    return future;
+  }
+
+  /**
+   * The ids of the members whose replicas a {@linkplain #checkState state check} has found to
+   * differ from a majority. The list is replicated, and this is as applied here. A member stays in
+   * it until a later check finds it equal, or it is removed.
+   */
+  public List<Long> oddMembers() {
+    return loop.findings().odd();
+  }
+
+  /** As {@link #oddMembers}, for replicas that differed while no majority could decide. */
+  public List<Long> undecidedMembers() {
+    return loop.findings().undecided();
+  }
+
+  /**
    * Ends a joint configuration that was to be left explicitly; fails as {@link #changeMembership}
    * does.
    *

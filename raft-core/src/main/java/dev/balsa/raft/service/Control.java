@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.spi.CheckControl;
 import java.io.DataOutputStream;
 import java.io.DataInputStream;
 import java.util.Optional;
@@ -54,6 +55,7 @@ final class Control implements MachineControl {
    * format.
    */
   void load(SessionRows rows) throws IOException {
+    machine.checks.load(rows);
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
@@ -176,6 +178,11 @@ final class Control implements MachineControl {
   @Override
   public byte[] timeEntry(long elapsedMillis, long floorMillis) {
     return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis));
+  }
+
+  @Override
+  public Optional<CheckControl> checks() {
+    return Optional.of(machine.checks);
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.spi.CheckControl.Findings;
 import org.jspecify.annotations.Nullable;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.model.Status;
@@ -93,6 +94,12 @@ sealed interface Operation {
   record Settings(boolean isStrict, List<Long> schemaSteps, @Nullable Shapes shapes)
       implements Operation {}
 
+  /** Has each replica hash its state, if it expects this check. Needs feature level 3. */
+  record Check(long id) implements Operation {}
+
+  /** Stores what a state check has found. Needs feature level 3. */
+  record Found(Findings findings) implements Operation {}
+
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
@@ -137,6 +144,21 @@ sealed interface Operation {
       out.writeByte(10);
       out.writeLong(time.elapsedMillis());
       out.writeLong(time.floorMillis());
+    } else if (operation instanceof Check check) {
+      out.writeByte(13);
+      out.writeBoolean(false);
+      out.writeLong(check.id());
+    } else if (operation instanceof Found found) {
+      out.writeByte(13);
+      out.writeBoolean(true);
+      out.writeLong(found.findings().index());
+      out.writeLong(found.findings().epochMillis());
+      for (List<Long> members : List.of(found.findings().odd(), found.findings().undecided())) {
+        out.writeInt(members.size());
+        for (long member : members) {
+          out.writeLong(member);
+        }
+      }
     } else if (operation instanceof Version raise) {
       out.writeByte(11);
       out.writeInt(raise.version());
@@ -177,6 +199,10 @@ sealed interface Operation {
       case 11 -> new Version(in.readInt());
       case SETTINGS_KIND ->
           new Settings(in.readBoolean(), readLongs(in), in.available() > 0 ? Shapes.read(in) : null);
+      case 13 ->
+          in.readBoolean()
+              ? new Found(new Findings(in.readLong(), in.readLong(), readLongs(in), readLongs(in)))
+              : new Check(in.readLong());
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

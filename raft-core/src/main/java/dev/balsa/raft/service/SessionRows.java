@@ -31,6 +31,7 @@ final class SessionRows {
   static final byte EXPIRED_KEY = 4;
   static final byte CONTROL = 5;
   static final byte SETTINGS = 6;
+  static final byte FINDINGS = 7;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};
@@ -174,7 +175,7 @@ final class SessionRows {
     crc.update(value);
     checksum += sign * crc.getValue();
     // Record shapes can be larger than a low maxBytes, which would then reject every session.
-    bytes += key[0] == SETTINGS ? 0 : sign * ((long) key.length + value.length + ROW_OVERHEAD);
+    bytes += key[0] >= SETTINGS ? 0 : sign * ((long) key.length + value.length + ROW_OVERHEAD);
     sessions += key[0] == SESSION ? sign : 0;
     changed.add(key);
   }
@@ -242,7 +243,8 @@ final class SessionRows {
     return copy;
   }
 
-  private byte[] header() {
+  /** The header of the rows as they are now. */
+  byte[] header() {
     return Encoding.bytes(
         out -> {
           out.writeByte(VERSION);

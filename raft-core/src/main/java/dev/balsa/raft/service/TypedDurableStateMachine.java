@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.Callable;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.BufferedInputStream;
@@ -31,6 +36,10 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     implements DurableStateMachine<Applied<R>> {
+  private static final Logger LOG = LoggerFactory.getLogger(TypedDurableStateMachine.class);
+
+  private @Nullable SessionWitness witness;
+
   /** Takes the codecs of the commands and the results. */
   protected TypedDurableStateMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
@@ -75,10 +84,15 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     try {
       control.load(imported);
       control.settings.onState();
-      importDatabase(in, imported.copy(), index);
+      replace(
+          () -> {
+            importDatabase(in, imported.copy(), index);
+            return index;
+          });
       table.restore(imported);
       control.publish();
       requireStored();
+      witness(index);
     } catch (Exception e) {
       throw asIoException(e);
     }
@@ -86,16 +100,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   @Override
   public final long open(MachineContext context) throws IOException {
-    try {
-      long index = openDatabase(context);
-      if (index > 0) {
-        control.settings.onState();
-      }
-      loadStoredRows();
-      return index;
-    } catch (Exception e) {
-      throw asIoException(e);
-    }
+    checks.onCorruption = context::reportFailure;
+    witness = new SessionWitness(context);
+    return load(() -> openDatabase(context));
   }
 
   /**
@@ -108,24 +115,16 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   @Override
   public long reopenAfterFailure() throws IOException {
-    try {
-      long index = reopenDatabaseAfterFailure();
-      loadStoredRows();
-      return index;
-    } catch (Exception e) {
-      throw asIoException(e);
-    }
+    return load(this::reopenDatabaseAfterFailure);
   }
 
   @Override
   public final void install(Path directory, long index) throws IOException {
-    try {
-      installDatabase(directory, index);
-      control.settings.onState();
-      loadStoredRows();
-    } catch (Exception e) {
-      throw asIoException(e);
-    }
+    load(
+        () -> {
+          installDatabase(directory, index);
+          return index;
+        });
   }
 
   @Override
@@ -140,18 +139,53 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
         putSessionRow(change.getKey(), value);
       }
     }
+    if (witness != null && table.rows.storedHeader() == null) {
+      witness.beforeCommitWithoutRows(lastIndex);
+    }
     commit(lastIndex);
     // A table that is never stored would look like a new one at the next start, and retries would
     // run twice. So the first write is read back.
     if (!hadRows && !changes.isEmpty()) {
       requireStored();
+      witness(lastIndex);
     }
   }
 
-  private void loadStoredRows() throws Exception {
-    table.restore(storedRows());
-    control.load(table.rows);
-    control.publish();
+  /** Opens or replaces the database by {@code change}, which returns its index, and reads the rows. */
+  private long load(Callable<Long> change) throws IOException {
+    try {
+      long index = replace(change);
+      if (index > 0) {
+        control.settings.onState();
+      }
+      SessionRows stored = storedRows();
+      if (witness != null && stored.storedHeader() == null) {
+        witness.requireNoRowsAt(index);
+      }
+      table.restore(stored);
+      control.load(table.rows);
+      control.publish();
+      witness(index);
+      return index;
+    } catch (Exception e) {
+      throw asIoException(e);
+    }
+  }
+
+  private long replace(Callable<Long> change) throws Exception {
+    checks.releaseView();
+    isChanging = true;
+    try {
+      return change.call();
+    } finally {
+      isChanging = false;
+    }
+  }
+
+  private void witness(long index) {
+    if (witness != null && table.rows.storedHeader() != null) {
+      witness.onRowsAt(index);
+    }
   }
 
   private void requireStored() throws Exception {
@@ -168,5 +202,63 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private static IOException asIoException(Exception e) {
     return e instanceof IOException io ? io : new IOException(e);
+  }
+
+  /**
+   * Remembers, in a file beside the database's directory, an index at which the session table had
+   * rows. A table never loses its header row, so one without rows at that index or later was lost
+   * or cannot be read. The database alone cannot show that: it looks like one without sessions.
+   */
+  private static final class SessionWitness {
+    private static final long NONE = Long.MAX_VALUE;
+    private static final int MAX_FILE_BYTES = 1024;
+
+    private final Path file;
+
+    /** Names the log, since an index of another one proves nothing. */
+    private final String prefix;
+
+    private long since = NONE;
+
+    SessionWitness(MachineContext context) {
+      Path directory = context.directory().toAbsolutePath();
+      file = directory.resolveSibling(directory.getFileName() + ".sessions");
+      prefix = context.owner() + " member " + context.member() + " has session rows from index ";
+      try (InputStream in = Files.newInputStream(file)) {
+        String text = new String(in.readNBytes(MAX_FILE_BYTES), StandardCharsets.UTF_8);
+        if (text.startsWith(prefix) && text.endsWith("\n")) {
+          since = Long.parseLong(text.substring(prefix.length()).strip());
+        }
+      } catch (IOException | NumberFormatException e) {
+        LOG.debug("{} is missing or unreadable, and proves nothing", file, e);
+      }
+    }
+
+    void requireNoRowsAt(long index) throws IOException {
+      if (index >= since) {
+        throw SessionRows.corrupt(
+            "it has no rows at index %s, but %s shows that it had some at index %s, so retried commands would run twice"
+                .formatted(index, file, since));
+      }
+    }
+
+    /** The log has led to this index without rows, so the file is of another history. */
+    void beforeCommitWithoutRows(long index) throws IOException {
+      if (index >= since) {
+        Files.deleteIfExists(file);
+        since = NONE;
+      }
+    }
+
+    void onRowsAt(long index) {
+      if (index < since) {
+        since = index;
+        try {
+          Files.writeString(file, prefix + index + "\n");
+        } catch (IOException e) {
+          LOG.warn("cannot write {}; the next start tries again: {}", file, e.toString());
+        }
+      }
+    }
   }
 }

@@ -30,6 +30,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   final SessionTable<R> table;
   final Control control;
+  final Checks checks = new Checks(this);
+  boolean isChanging;
   private final Codec<C> commands;
 
   TypedMachine(Codec<C> commands, Codec<R> results) {
@@ -56,6 +58,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   @Override
   public final void apply(Batch<Applied<R>> batch) {
     long index = 0;
+    isChanging = true;
     try {
       for (int i = 0; i < batch.size(); i++) {
         index = batch.index(i);
@@ -63,10 +66,21 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       }
       index = batch.lastIndex();
       endBatch(index);
+      isChanging = false;
       control.publish();
     } catch (Exception e) {
       throw new IllegalStateException("cannot apply index " + index + ": " + e, e);
+    } finally {
+      isChanging = false;
     }
+  }
+
+  /**
+   * Whether the state may change now: a batch is being applied, or the database is being opened or
+   * replaced. False in a read, whose writes would reach one replica alone.
+   */
+  protected final boolean isStateChangeInProgress() {
+    return isChanging;
   }
 
   /**
@@ -104,6 +118,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     }
     if (operation instanceof Operation.Time time) {
       control.apply(time);
+    } else if (operation instanceof Operation.Check check) {
+      checks.apply(check, index);
+    } else if (operation instanceof Operation.Found found) {
+      checks.apply(found, index);
     } else if (operation instanceof Operation.Version raise) {
       control.apply(raise);
     } else if (operation instanceof Operation.Settings settings) {

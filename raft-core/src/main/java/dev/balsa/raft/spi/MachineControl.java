@@ -40,6 +40,11 @@ public interface MachineControl {
    */
   byte[] timeEntry(long elapsedMillis, long floorMillis);
 
+  /** The machine's half of the state check; by default it has none. */
+  default Optional<CheckControl> checks() {
+    return Optional.empty();
+  }
+
   /** The replicated time as of the last applied batch, in milliseconds since 1970. */
   long nowMillis();
 

@@ -47,6 +47,7 @@ class HostLayersTest {
     },
     {
       "loop",
+      "check",
       "control",
       "repair",
       "durable",
@@ -58,6 +59,7 @@ class HostLayersTest {
       "peers",
       "request"
     },
+    {"check", "control", "request"},
     {"repair", "snapshot", "storage", "peers"},
     {"leadership", "reconfig", "peers", "request"},
     {"snapshot", "durable", "apply", "storage", "request"},

@@ -90,6 +90,9 @@ public final class HostContext {
 
   public final Mailbox fetches = new Mailbox();
 
+  /** For the hashing of state checks, which is slow on purpose and must hold up nothing else. */
+  public final Mailbox checks = new Mailbox();
+
   /** The parent of the durable state machines' directories; null if none was given. */
   public final @Nullable Path machineRoot;
 

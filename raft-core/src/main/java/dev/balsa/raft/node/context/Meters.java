@@ -137,6 +137,21 @@ public final class Meters {
   @Help(unit = "bytes", text = "Bytes verified by the background scrub")
   public final Count bytesScrubbed = new Count();
 
+  @Help(unit = "checks", text = "State checks that this member ran to their end")
+  public final Count stateChecks = new Count();
+
+  @Help(unit = "bytes", text = "Bytes hashed for state checks")
+  public final Count stateCheckBytes = new Count();
+
+  @Help(unit = "groups", text = "Groups whose replicas a state check has found to differ")
+  public final Gauge groupsDiverged = new Gauge();
+
+  @Help(unit = "groups", text = "Groups in which this host's replica differs from the majority")
+  public final Gauge groupsOdd = new Gauge();
+
+  @Help(unit = "id", text = "Id of a member whose replica differs from the majority, or 0")
+  public final Gauge oddMember = new Gauge();
+
   @Help(unit = "repairs", text = "Repairs that are not finished")
   public final Gauge repairsPending = new Gauge();
 

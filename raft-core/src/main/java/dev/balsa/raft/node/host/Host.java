@@ -108,6 +108,8 @@ public final class Host {
     others.addAll(agentsOf(context.snapshotPool, "snapshot-", AgentThreads.Role.SNAPSHOTS));
     others.addAll(agentsOf(context.databasePool, "database-", shared));
     others.add(threads.track(new WorkerAgent("fetch", context.fetches, context), shared));
+    Agent checks = new WorkerAgent("check", context.checks, context);
+    others.add(threads.track(checks, AgentThreads.Role.SNAPSHOTS));
     others.add(0, onFirst.size() == 1 ? onFirst.get(0) : new AgentGroup("loop", onFirst));
     return List.copyOf(others);
   }

@@ -37,6 +37,14 @@ final class HostGauges {
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
     meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
     meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
+    meters.groupsDiverged.readFrom(running(groups, group -> group.findings().hasDifference()));
+    meters.groupsOdd.readFrom(running(groups, group -> group.findings().odd().contains(self)));
+    meters.oddMember.readFrom(
+        () ->
+            groups.all().stream()
+                .flatMap(group -> group.findings().odd().stream())
+                .min(Long::compareUnsigned)
+                .orElse(0L));
     meters.requestsPending.readFrom(context.gate::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
   }

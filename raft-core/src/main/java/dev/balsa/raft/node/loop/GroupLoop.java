@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.node.check.StateChecks;
+import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.node.control.SettingsRecorder;
 import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.message.Message;
@@ -89,6 +91,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final LeaderTerm leaderTerm;
   private final GroupLeases leases;
   private final MemberPolls polls;
+  private final StateChecks checks;
   private final LeaderPlacement placement;
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
@@ -154,6 +157,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
+    CheckControl checked = control == null ? null : control.checks().orElse(null);
+    this.checks =
+        checked == null ? null : new StateChecks(context, this, core, queries, requests, checked);
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
         new PartTable(
@@ -167,6 +173,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             snapshots,
             polls,
             queries,
+            checks,
             sleep,
             shapes,
             settings == null ? null : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),
@@ -221,6 +228,16 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public MemberPolls polls() {
     return polls;
+  }
+
+  /** Null unless the state machine is typed. */
+  public StateChecks checks() {
+    return checks;
+  }
+
+  /** What state checks have found. For any thread. */
+  public CheckControl.Findings findings() {
+    return checks == null ? CheckControl.Findings.NONE : checks.findings(membership());
   }
 
   public GroupLeases leases() {
@@ -589,6 +606,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   public void abort(Executor callbacks) {
     leaderTerm.abort(callbacks);
     leases.abort(callbacks);
+    if (checks != null) {
+      checks.abort(callbacks);
+    }
     host.delays().abort(health, callbacks);
     requests.refuseAll(callbacks);
   }

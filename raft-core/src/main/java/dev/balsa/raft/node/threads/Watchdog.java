@@ -217,9 +217,10 @@ final class Watchdog {
     }
 
     private long firstReportAt() {
-      // Writing a large snapshot takes long and holds up no request.
-      boolean isSnapshotWorker = activity.agentName().startsWith("snapshot");
-      return isSnapshotWorker ? MAX_REPORT_INTERVAL_SECONDS : firstReportSeconds;
+      // Writing a large snapshot or hashing a large state takes long and holds up no request.
+      boolean isBackground =
+          activity.agentName().startsWith("snapshot") || activity.agentName().equals("check");
+      return isBackground ? MAX_REPORT_INTERVAL_SECONDS : firstReportSeconds;
     }
 
     void check(boolean hasApplied) {

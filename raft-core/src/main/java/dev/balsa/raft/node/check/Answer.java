@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.check;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far one replica is with one check.
+ *
+ * @param progress changes while the replica gets on; with {@code DONE}, the bytes that it hashed
+ * @param text with {@code DONE}, the state's hash; with {@code FAILED}, the reason
+ */
+@NullMarked
+record Answer(Stage stage, long progress, long format, long sessions, String text) {
+  private static final int FIXED_BYTES = 1 + 3 * Long.BYTES;
+  private static final int MAX_TEXT_LENGTH = 300;
+
+  /** The ordinals are part of the peer protocol. */
+  enum Stage {
+    /** It has not reached the entry. */
+    WAITING,
+    /** The same, and it is hashing for another check. */
+    OCCUPIED,
+    HASHING,
+    DONE,
+    /** It has passed the entry without a result. */
+    SKIPPED,
+    /** It was hashing for another check when it reached the entry. */
+    COLLIDED,
+    FAILED;
+
+    boolean isFinal() {
+      return compareTo(DONE) >= 0;
+    }
+  }
+
+  Answer {
+    // It comes from a user's exception or from a peer, and goes into logs and terminals.
+    text =
+        text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH))
+            .replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
+  }
+
+  static Answer of(Stage stage, long progress) {
+    return new Answer(stage, progress, 0, 0, "");
+  }
+
+  static Answer failed(String reason) {
+    return new Answer(Stage.FAILED, 0, 0, 0, reason);
+  }
+
+  String sessionsHash() {
+    return HexFormat.of().toHexDigits(sessions);
+  }
+
+  boolean hasHashesOf(Answer other) {
+    return sessions == other.sessions && text.equals(other.text);
+  }
+
+  @SuppressWarnings("EnumOrdinal")
+  byte[] encode() {
+    byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+    return ByteBuffer.allocate(FIXED_BYTES + utf8.length)
+        .put((byte) stage.ordinal())
+        .putLong(progress)
+        .putLong(format)
+        .putLong(sessions)
+        .put(utf8)
+        .array();
+  }
+
+  /** Null if the bytes are malformed. */
+  static @Nullable Answer decode(byte[] bytes) {
+    Stage[] stages = Stage.values();
+    if (bytes.length < FIXED_BYTES
+        || bytes.length > FIXED_BYTES + 3 * MAX_TEXT_LENGTH
+        || Byte.toUnsignedInt(bytes[0]) >= stages.length) {
+      return null;
+    }
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    return new Answer(
+        stages[in.get()],
+        in.getLong(),
+        in.getLong(),
+        in.getLong(),
+        StandardCharsets.UTF_8.decode(in).toString());
+  }
+}

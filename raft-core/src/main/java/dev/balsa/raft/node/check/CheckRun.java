@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.check;
+
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.request.Proposal;
+import dev.balsa.raft.node.request.RequestInbox;
+import dev.balsa.raft.node.sched.RequestGate;
+import dev.balsa.raft.spi.CheckControl;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One check, on the member that runs it: announces it, proposes its entry, gathers the hashes, and
+ * logs the findings.
+ *
+ * <p><b>Threads.</b> The loop's alone. Times are in ticks.
+ */
+@NullMarked
+final class CheckRun {
+  /** Each step that fails or collides with another member's check uses one. */
+  private static final int MAX_RETRIES = 3;
+
+  /** For how many election timeouts a new or restarted group may lack its feature level. */
+  private static final int LEVEL_TIMEOUTS = 3;
+
+  private enum Step {
+    START,
+    ANNOUNCE,
+    PROPOSE,
+    GATHER,
+    RECORD
+  }
+
+  private final HostContext context;
+  private final MemberQueries queries;
+  private final RequestInbox requests;
+  private final CheckControl control;
+  private final long beganMillis;
+  private long stepBegan;
+  private Step step = Step.START;
+  private int retries;
+  private long id;
+  private long index;
+  private @Nullable Gathering gathering;
+  private @Nullable StateCheck result;
+
+  /** The index of the entry that was proposed last. */
+  private CompletableFuture<Long> proposed = new CompletableFuture<>();
+
+  CheckRun(
+      HostContext context,
+      MemberQueries queries,
+      RequestInbox requests,
+      CheckControl control,
+      long now) {
+    this.context = context;
+    this.queries = queries;
+    this.requests = requests;
+    this.control = control;
+    this.beganMillis = context.clock.epochMillis();
+    this.stepBegan = now;
+  }
+
+  /**
+   * Returns the result once the check has ended, and null before.
+   *
+   * @throws CompletionException with the reason why there is no result
+   */
+  @Nullable StateCheck advance(Status status, long now) {
+    switch (step) {
+      case START -> start(status, now);
+      case ANNOUNCE -> {
+        if (hasGathered(status, now)) {
+          propose(Step.PROPOSE, control.checkEntry(id));
+        }
+      }
+      case PROPOSE -> {
+        if (proposed.isCompletedExceptionally() && retries++ < MAX_RETRIES) {
+          enter(Step.START, now);
+        } else if (proposed.isDone()) {
+          index = proposed.join();
+          gather(Step.GATHER, index, now);
+        }
+      }
+      case GATHER -> {
+        if (hasGathered(status, now)) {
+          compare(status, now);
+        }
+      }
+      case RECORD -> {
+        if (proposed.isCompletedExceptionally() && retries++ < MAX_RETRIES) {
+          record();
+        } else if (proposed.isDone()) {
+          // Also if the findings could not be logged: the next check finds the same.
+          return result;
+        }
+      }
+    }
+    return null;
+  }
+
+  private void enter(Step next, long now) {
+    step = next;
+    stepBegan = now;
+  }
+
+  private void start(Status status, long now) {
+    if (MemberQueries.isAvailable(status)) {
+      long boot = CheckSchedule.mix(status.self().id()) + status.self().incarnation();
+      boot = CheckSchedule.mix(boot) + context.identity.bootEpoch();
+      id = CheckSchedule.mix(boot) + context.pollsSent.incrementAndGet();
+      gather(Step.ANNOUNCE, 0, now);
+    } else if (now - stepBegan >= (long) LEVEL_TIMEOUTS * context.options.electionTicks()) {
+      int level = status.membership().featureLevel();
+      String why =
+          level < MemberQueries.FEATURE_LEVEL
+              ? "a state check needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
+                  .formatted(MemberQueries.FEATURE_LEVEL, status.group(), level)
+              : "a state check needs a committed configuration; try again when the group has a leader and no membership change is in progress";
+      throw new CompletionException(
+          new RefusedException(new Refusal(Refusal.Reason.INVALID_CHANGE, status.leader(), why)));
+    }
+  }
+
+  private void gather(Step next, long at, long now) {
+    close();
+    gathering = new Gathering(queries, id, at, context.options.electionTicks(), now);
+    enter(next, now);
+  }
+
+  private boolean hasGathered(Status status, long now) {
+    return Objects.requireNonNull(gathering).advance(status.membership(), now);
+  }
+
+  private void compare(Status status, long now) {
+    Map<Long, Answer> answers = Objects.requireNonNull(gathering).answers();
+    boolean hasCollided = answers.values().stream().anyMatch(a -> a.stage() == Stage.COLLIDED);
+    if (hasCollided && retries++ < MAX_RETRIES) {
+      enter(Step.START, now);
+    } else {
+      result = Comparison.of(index, status.membership(), answers);
+      retries = 0;
+      record();
+    }
+  }
+
+  private void record() {
+    StateCheck found = Objects.requireNonNull(result);
+    propose(
+        Step.RECORD,
+        control.findingsEntry(Comparison.update(control.findings(), found, beganMillis)));
+  }
+
+  private void propose(Step next, byte[] entry) {
+    step = next;
+    // A gate of its own, so that a group at its limit of requests is checked as well.
+    RequestGate own = new RequestGate(1, entry.length);
+    var unused = own.maybeEnter(entry.length);
+    CompletableFuture<Object> applied = new CompletableFuture<>();
+    Proposal<Object> proposal = new Proposal<>(own, entry, applied);
+    proposed = applied.thenApply(any -> proposal.index);
+    requests.add(proposal);
+  }
+
+  void close() {
+    if (gathering != null) {
+      gathering.close();
+    }
+  }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.check;
+
+import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.CheckControl.View;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hashes one view on the host's check worker, and releases it exactly once.
+ *
+ * <p>After each MiB it pauses for as long as that MiB took. It so uses at most half of a core and
+ * of the disk's time, whatever their speed, and never waits on a clock that a test holds still.
+ *
+ * <p><b>Threads.</b> {@link #run} on the check worker; the rest on any.
+ */
+@NullMarked
+final class Hashing extends Task {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int SLICE_BYTES = 1 << 20;
+  private static final int HASH_BYTES = 16;
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final HostContext context;
+  private final View view;
+  private final Snapshot state;
+  private final Consumer<Answer> onEnd;
+
+  /** The thread that sets it releases the view. */
+  private final AtomicBoolean isTaken = new AtomicBoolean();
+
+  private final CountDownLatch cancelled = new CountDownLatch(1);
+
+  /** Held while the view is in use. */
+  private final Object inUse = new Object();
+
+  Hashing(HostContext context, View view, Consumer<Answer> onEnd) {
+    this.context = context;
+    this.view = view;
+    this.state = Objects.requireNonNull(view.state());
+    this.onEnd = onEnd;
+  }
+
+  @Override
+  public void run() {
+    synchronized (inUse) {
+      if (isTaken.compareAndSet(false, true)) {
+        end(hash());
+      }
+    }
+  }
+
+  private Answer hash() {
+    Answer answer;
+    try {
+      Sink sink = new Sink();
+      state.writeTo(sink);
+      String hash = HexFormat.of().formatHex(sink.digest.digest(), 0, HASH_BYTES);
+      answer = new Answer(Stage.DONE, sink.bytes, view.format(), view.sessions(), hash);
+    } catch (Throwable e) {
+      if (!isCancelled()) {
+        LOG.warn("a state check could not read the state", e);
+      }
+      answer = Answer.failed(e.toString());
+    }
+    // A view that swallows the stream's exception would give the hash of a part of the state.
+    return isCancelled() ? Answer.of(Stage.SKIPPED, 0) : answer;
+  }
+
+  private void end(Answer answer) {
+    try {
+      state.release();
+    } catch (Throwable e) {
+      LOG.warn("a state machine could not release the view of a state check", e);
+    }
+    onEnd.accept(answer);
+  }
+
+  /** Makes the view's next write fail. Does not block. */
+  void cancel() {
+    cancelled.countDown();
+  }
+
+  private boolean isCancelled() {
+    return cancelled.getCount() == 0;
+  }
+
+  /** Returns when the view is released. Does not wait for the views of other groups. */
+  void cancelAndWait() {
+    cancel();
+    synchronized (inUse) {
+      if (isTaken.compareAndSet(false, true)) {
+        end(Answer.of(Stage.SKIPPED, 0));
+      }
+    }
+  }
+
+  private final class Sink extends OutputStream {
+    private final MessageDigest digest;
+    private long bytes;
+    private long pauseAt = SLICE_BYTES;
+    private long sliceBegan = context.clock.nanoTime();
+
+    Sink() throws NoSuchAlgorithmException {
+      digest = MessageDigest.getInstance("SHA-256");
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      digest.update((byte) value);
+      onWritten(1);
+    }
+
+    @Override
+    public void write(byte[] data, int offset, int length) throws IOException {
+      digest.update(data, offset, length);
+      onWritten(length);
+    }
+
+    private void onWritten(int length) throws IOException {
+      bytes += length;
+      context.metrics.stateCheckBytes.add(length);
+      if (bytes >= pauseAt) {
+        pauseAt = bytes + SLICE_BYTES;
+        pause(Math.min(context.clock.nanoTime() - sliceBegan, MAX_PAUSE_NANOS));
+        sliceBegan = context.clock.nanoTime();
+      }
+      if (isCancelled()) {
+        throw new IOException("the state check was cancelled");
+      }
+    }
+
+    private void pause(long nanos) throws IOException {
+      try {
+        var unused = cancelled.await(nanos, TimeUnit.NANOSECONDS);
+      } catch (InterruptedException e) {
+        cancel();
+        Thread.currentThread().interrupt();
+        throw new InterruptedIOException("the state check was interrupted");
+      }
+    }
+  }
+}

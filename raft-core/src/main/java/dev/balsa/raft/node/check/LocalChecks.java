@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.check;
+
+import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.CheckControl;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This replica's part in the checks of its group. It hashes only for a check about which it was
+ * asked before it reached the entry, so replaying an old entry costs nothing.
+ *
+ * <p><b>Threads.</b> Any. No call of the state machine is made under the lock.
+ */
+@NullMarked
+final class LocalChecks implements CheckControl.Observer {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int MAX_REMEMBERED = 16;
+
+  private final HostContext context;
+
+  // Guarded by this. By check id; the one that was asked about last is last.
+  private final Map<Long, Answer> checks = new LinkedHashMap<>(2, 0.75f, true);
+  private @Nullable Hashing hashing;
+  private boolean isStopped;
+
+  LocalChecks(HostContext context) {
+    this.context = context;
+  }
+
+  /**
+   * Answers a question, which also announces the check.
+   *
+   * @param index the index of its entry; 0 if that is not known yet
+   * @param applied this replica's applied index, read before this call
+   */
+  synchronized Answer answer(long id, long index, long applied) {
+    Answer known = checks.get(id);
+    if (known == null) {
+      known = Answer.of(Stage.WAITING, 0);
+      remember(id, known);
+    }
+    // The host's total, because this view may be queued behind those of other groups.
+    long hashed = context.metrics.stateCheckBytes.value();
+    if (known.stage() != Stage.WAITING) {
+      return known.stage() == Stage.HASHING ? Answer.of(Stage.HASHING, hashed) : known;
+    }
+    if (index > 0 && applied >= index) {
+      return Answer.of(Stage.SKIPPED, 0);
+    }
+    return index == 0 && hashing != null
+        ? Answer.of(Stage.OCCUPIED, hashed)
+        : Answer.of(Stage.WAITING, applied);
+  }
+
+  private synchronized void remember(long id, Answer answer) {
+    checks.put(id, answer);
+    if (checks.size() > MAX_REMEMBERED) {
+      checks.remove(checks.keySet().iterator().next());
+    }
+  }
+
+  @Override
+  public void onCheck(long id, long index, Callable<CheckControl.View> source) {
+    if (!begin(id)) {
+      return;
+    }
+    CheckControl.View view;
+    try {
+      view = source.call();
+    } catch (Exception e) {
+      LOG.warn("a state check could not view the state at index {}", index, e);
+      remember(id, Answer.failed(e.toString()));
+      return;
+    }
+    if (view.state() == null) {
+      remember(id, new Answer(Stage.DONE, 0, view.format(), view.sessions(), ""));
+      return;
+    }
+    Hashing task = new Hashing(context, view, answer -> onHashed(id, answer));
+    synchronized (this) {
+      hashing = task;
+      if (isStopped) {
+        task.cancel();
+      }
+    }
+    context.checks.add(task);
+  }
+
+  private synchronized boolean begin(long id) {
+    Answer known = checks.get(id);
+    if (isStopped || known == null || known.stage() != Stage.WAITING) {
+      return false;
+    }
+    remember(id, Answer.of(hashing == null ? Stage.HASHING : Stage.COLLIDED, 0));
+    return hashing == null;
+  }
+
+  private synchronized void onHashed(long id, Answer answer) {
+    hashing = null;
+    remember(id, answer);
+  }
+
+  @Override
+  public void releaseView() {
+    Hashing current;
+    synchronized (this) {
+      current = hashing;
+    }
+    if (current != null) {
+      current.cancelAndWait();
+    }
+  }
+
+  /** Takes no further view. Returns whether one may be left for {@link #releaseView}. */
+  synchronized boolean stop() {
+    isStopped = true;
+    if (hashing != null) {
+      hashing.cancel();
+    }
+    return hashing != null || checks.values().stream().anyMatch(a -> a.stage() == Stage.HASHING);
+  }
+}

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.check;
+
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.request.RequestInbox;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.CheckControl.Findings;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs this member's state checks one at a time, on request and as the leader periodically, and
+ * answers those of other members. See docs/state-checks.md.
+ *
+ * <p><b>Threads.</b> The loop's, unless a method says otherwise.
+ */
+@NullMarked
+public final class StateChecks implements GroupPart {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  private final HostContext context;
+  private final GroupHandle group;
+  private final GroupCore core;
+  private final MemberQueries queries;
+  private final RequestInbox requests;
+  private final CheckControl control;
+  private final LocalChecks local;
+  private final @Nullable CheckSchedule schedule;
+  private @Nullable CheckRun run;
+
+  /** When to consult the schedule; the first time only sets the next. */
+  private long scheduleAt;
+
+  private boolean hasPlanned;
+
+  // Guarded by this. A caller never joins the running check, which may be older than its call.
+  private @Nullable CompletableFuture<StateCheck> current;
+  private @Nullable CompletableFuture<StateCheck> next;
+  private boolean isStopped;
+
+  public StateChecks(
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      MemberQueries queries,
+      RequestInbox requests,
+      CheckControl control) {
+    this.context = context;
+    this.group = group;
+    this.core = core;
+    this.queries = queries;
+    this.requests = requests;
+    this.control = control;
+    this.local = new LocalChecks(context);
+    this.schedule =
+        context.options.stateCheckInterval().isZero()
+            ? null
+            : new CheckSchedule(
+                context.options.stateCheckInterval(), context.identity.clusterId(), group.id());
+    this.scheduleAt = schedule == null ? NEVER : EACH_TICK;
+    control.observe(local);
+    queries.answer(MemberQueries.STATE_CHECK, (from, question, reply) -> answer(question, reply));
+  }
+
+  private void answer(byte[] question, Consumer<byte[]> reply) {
+    if (question.length == Gathering.QUESTION_BYTES) {
+      ByteBuffer in = ByteBuffer.wrap(question);
+      reply.accept(local.answer(in.getLong(), in.getLong(), core.status().appliedIndex()).encode());
+    }
+  }
+
+  /** The result of a check that begins after this call; shared by callers. For any thread. */
+  public synchronized CompletableFuture<StateCheck> request() {
+    if (isStopped) {
+      return CompletableFuture.failedFuture(stopped());
+    }
+    if (next == null) {
+      next = new CompletableFuture<>();
+      group.post(this::maybeStart);
+    }
+    return next;
+  }
+
+  /** The group's findings about the members that it still has. For any thread. */
+  public Findings findings(Membership members) {
+    Findings all = control.findings();
+    return new Findings(
+        all.index(),
+        all.epochMillis(),
+        all.odd().stream().filter(members::contains).toList(),
+        all.undecided().stream().filter(members::contains).toList());
+  }
+
+  private synchronized void maybeStart() {
+    if (run == null && next != null) {
+      current = next;
+      next = null;
+      run = new CheckRun(context, queries, requests, control, group.ticks());
+      group.touch();
+    }
+  }
+
+  @Override
+  public long dueTick() {
+    return run == null ? scheduleAt : EACH_TICK;
+  }
+
+  @Override
+  public void onTick(long now) {
+    if (run != null) {
+      advance(run, now);
+    } else if (schedule != null && now >= scheduleAt) {
+      consult(schedule, now);
+    }
+  }
+
+  private void consult(CheckSchedule periods, long now) {
+    Status status = core.status();
+    long millis = context.clock.epochMillis();
+    if (hasPlanned
+        && status.role() == RoleType.LEADER
+        && MemberQueries.isAvailable(status)
+        && periods.isDue(control.findings(), millis)) {
+      var unused = request();
+    }
+    hasPlanned = true;
+    long nanos = TimeUnit.MILLISECONDS.toNanos(periods.delay(control.findings(), millis));
+    scheduleAt = now + nanos / context.options.tick().toNanos() + 1;
+  }
+
+  private void advance(CheckRun running, long now) {
+    try {
+      StateCheck result = running.advance(core.status(), now);
+      if (result != null) {
+        context.metrics.stateChecks.add(1);
+        log(result);
+        end(running, future -> future.complete(result));
+      }
+    } catch (CompletionException e) {
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      LOG.warn("{}: the state check could not run: {}", name(), cause.toString());
+      end(running, future -> future.completeExceptionally(cause));
+    }
+  }
+
+  private void log(StateCheck result) {
+    if (!result.oddMembers().isEmpty() || result.verdict() == StateCheck.Verdict.UNDECIDED) {
+      LOG.error(
+          "{}: the replicas differ: {}. Nothing is replaced automatically; find out which state is right, then replace the wrong replicas",
+          name(),
+          result);
+    } else if (!result.members(StateCheck.Outcome.FAILED).isEmpty()) {
+      LOG.warn("{}: state check: {}", name(), result);
+    } else {
+      LOG.info("{}: state check: {}", name(), result);
+    }
+  }
+
+  private String name() {
+    return "member " + MemberId.text(context.identity.member().id()) + ": group " + group.id();
+  }
+
+  private synchronized void end(CheckRun ended, Consumer<CompletableFuture<StateCheck>> how) {
+    CompletableFuture<StateCheck> future = Objects.requireNonNull(current);
+    // Callbacks must not run on the loop.
+    group.applies().add(Task.of(() -> how.accept(future)));
+    ended.close();
+    run = null;
+    maybeStart();
+  }
+
+  @Override
+  public void stop() {
+    if (run != null) {
+      run.close();
+    }
+    if (local.stop()) {
+      // Queued before the task that closes the database.
+      group.applies().add(Task.of(() -> group.health().runClose(local::releaseView)));
+    }
+    abort(action -> group.applies().add(Task.of(action)));
+  }
+
+  /** Fails the futures that wait, on {@code callbacks}. For any thread. */
+  public void abort(Executor callbacks) {
+    List<CompletableFuture<StateCheck>> waiting;
+    synchronized (this) {
+      isStopped = true;
+      waiting = Stream.of(current, next).filter(Objects::nonNull).toList();
+    }
+    for (CompletableFuture<StateCheck> future : waiting) {
+      if (!future.isDone()) {
+        callbacks.execute(() -> future.completeExceptionally(stopped()));
+      }
+    }
+  }
+
+  private static RefusedException stopped() {
+    return new RefusedException(new Refusal(Refusal.Reason.STOPPED, 0));
+  }
+}

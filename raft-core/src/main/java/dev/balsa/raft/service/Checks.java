@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A typed machine's half of the state check: applies its entries, and keeps the findings in one
+ * session row.
+ *
+ * <p><b>Threads.</b> The one that applies commands; the methods of {@link CheckControl} are for
+ * any.
+ */
+@NullMarked
+final class Checks implements CheckControl {
+  private static final byte[] ROW = {SessionRows.FINDINGS};
+
+  /** Raise it when a ready-made machine's canonical form changes, or upgrades would raise alarms. */
+  private static final int FORMAT = 1;
+
+  /** Receives corruption that a view has met. */
+  volatile Consumer<IOException> onCorruption = failure -> {};
+
+  private final TypedMachine<?, ?> machine;
+  private volatile @Nullable Observer observer;
+  private volatile Findings findings = Findings.NONE;
+
+  Checks(TypedMachine<?, ?> machine) {
+    this.machine = machine;
+  }
+
+  void load(SessionRows rows) throws IOException {
+    byte[] row = rows.get(ROW);
+    findings =
+        row == null ? Findings.NONE : ((Operation.Found) Operation.CODEC.decode(row)).findings();
+  }
+
+  void apply(Operation.Check entry, long index) throws Exception {
+    Observer current = observer;
+    if (current == null) {
+      return;
+    }
+    Exception[] failedCommit = new Exception[1];
+    current.onCheck(
+        entry.id(),
+        index,
+        () -> {
+          try {
+            // A database's view shows only what is committed.
+            machine.endBatch(index);
+          } catch (Exception e) {
+            failedCommit[0] = e;
+            throw e;
+          }
+          return view();
+        });
+    // A failed view fails only the check. A failed commit may have lost the batch's writes.
+    if (failedCommit[0] != null) {
+      throw failedCommit[0];
+    }
+  }
+
+  void apply(Operation.Found entry, long index) {
+    // A stored index above this entry's is from the cluster that this one was bootstrapped from.
+    if (entry.findings().index() > findings.index() || findings.index() > index) {
+      findings = entry.findings();
+      machine.table.rows.put(ROW, Operation.CODEC.encode(entry));
+    }
+  }
+
+  private View view() throws Exception {
+    long format =
+        hash(
+            Encoding.bytes(
+                out -> {
+                  out.writeInt(FORMAT);
+                  out.writeBoolean(machine instanceof Checked);
+                  // Newer code may describe the same state with more fields.
+                  out.writeInt(machine.control.supportedVersion());
+                  for (long step : machine.schemaFingerprints()) {
+                    out.writeLong(step);
+                  }
+                }));
+    // The header has the count and the checksum of all rows, so they need not be copied.
+    long sessions = hash(machine.table.rows.header());
+    try {
+      return new View(
+          format,
+          sessions,
+          machine instanceof Checked checked ? reporting(checked.canonicalState()) : null);
+    } catch (Exception e) {
+      reportCorruption(e);
+      throw e;
+    }
+  }
+
+  private Snapshot reporting(Snapshot state) {
+    return new Snapshot() {
+      @Override
+      public void writeTo(OutputStream out) throws IOException {
+        try {
+          state.writeTo(out);
+        } catch (IOException | RuntimeException e) {
+          reportCorruption(e);
+          throw e;
+        }
+      }
+
+      @Override
+      public void release() {
+        state.release();
+      }
+    };
+  }
+
+  private void reportCorruption(Throwable failure) {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < 32; depth++, cause = cause.getCause()) {
+      if (cause instanceof CorruptDataException corrupt) {
+        onCorruption.accept(corrupt);
+        return;
+      }
+    }
+  }
+
+  private static long hash(byte[] bytes) throws NoSuchAlgorithmException {
+    return SessionRows.longAt(MessageDigest.getInstance("SHA-256").digest(bytes), 0);
+  }
+
+  /** Called before the database is closed or replaced. */
+  void releaseView() {
+    Observer current = observer;
+    if (current != null) {
+      current.releaseView();
+    }
+  }
+
+  @Override
+  public byte[] checkEntry(long id) {
+    return Operation.CODEC.encode(new Operation.Check(id));
+  }
+
+  @Override
+  public byte[] findingsEntry(Findings found) {
+    return Operation.CODEC.encode(new Operation.Found(found));
+  }
+
+  @Override
+  public Findings findings() {
+    return findings;
+  }
+
+  @Override
+  public void observe(Observer observer) {
+    this.observer = observer;
+  }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.spi;
+
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the host's state check to a typed state machine, which implements it. The entries need
+ * feature level 3.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public interface CheckControl {
+  /** The command at whose index the replicas take their views for the check with this id. */
+  byte[] checkEntry(long id);
+
+  /** The command that stores these findings, unless those of a later check are stored. */
+  byte[] findingsEntry(Findings findings);
+
+  /** The stored findings. */
+  Findings findings();
+
+  /** Sets the observer, before the group runs. Without one, a check entry does nothing. */
+  void observe(Observer observer);
+
+  /**
+   * What the group's checks have found so far.
+   *
+   * @param index the log index of the last finished check; 0 if there was none
+   * @param epochMillis when it began, by the wall clock of the member that ran it
+   * @param odd the ids of the members that differed from a majority, and have not agreed since
+   * @param undecided the same for members that differed from others while there was no majority
+   */
+  record Findings(long index, long epochMillis, List<Long> odd, List<Long> undecided) {
+    /** Before the first check. */
+    public static final Findings NONE = new Findings(0, 0, List.of(), List.of());
+
+    /** Copies the lists. */
+    public Findings {
+      odd = List.copyOf(odd);
+      undecided = List.copyOf(undecided);
+    }
+
+    /** Whether any member is named. */
+    public boolean hasDifference() {
+      return !odd.isEmpty() || !undecided.isEmpty();
+    }
+  }
+
+  /**
+   * A replica at a check entry.
+   *
+   * @param format replicas are comparable only if this is equal
+   * @param sessions a hash of the session table
+   * @param state null if the machine offers no canonical form
+   */
+  record View(long format, long sessions, StateMachine.@Nullable Snapshot state) {}
+
+  /** The host's side. Called as the state machine is, one call at a time. */
+  interface Observer {
+    /** A check entry is being applied. {@code view} may be called once, within this call. */
+    void onCheck(long id, long index, Callable<View> view);
+
+    /** Ends the work on a view, and returns when it is released. */
+    void releaseView();
+  }
+}
