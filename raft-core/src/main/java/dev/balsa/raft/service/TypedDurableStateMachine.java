@@ -100,8 +100,11 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   @Override
   public final long open(MachineContext context) throws IOException {
-    checks.onCorruption = context::reportFailure;
-    witness = new SessionWitness(context);
+    // Unit tests of a machine that does not use its context pass null.
+    if (context != null) {
+      checks.onCorruption = context::reportFailure;
+      witness = new SessionWitness(context);
+    }
     return load(() -> openDatabase(context));
   }
 

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
+import dev.balsa.raft.spi.CorruptDataException;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.util.concurrent.Callable;
+import dev.balsa.raft.spi.TransientStorageException;
+import dev.balsa.raft.service.Checked;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.Versioned;
-import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +26,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Options;
@@ -39,7 +43,8 @@ import org.rocksdb.WriteOptions;
  * {@link Versioned}.
  *
  * <p>Each batch is one atomic write, which includes the applied index and the sessions. Those are
- * kept apart from the keys of the subclass.
+ * kept apart from the keys of the subclass. A command that throws {@code RejectedException.of} leaves
+ * none of its writes. A storage error fails the batch, even if {@code apply} catches it.
  *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *
@@ -48,7 +53,12 @@ import org.rocksdb.WriteOptions;
  */
 @NullMarked
 @SuppressWarnings("NullAway.Init") // openDatabase sets the fields
-public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> {
+public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> implements Checked {
+  private static final Logger LOG = LoggerFactory.getLogger(RocksMachine.class);
+
+  /** This file says that no table file needs an option that {@link SafeOptions} leaves out. */
+  private static final String SAFE_OPTIONS = "BALSA-SAFE-OPTIONS";
+
   // The first byte of a key says what it holds.
   private static final byte DATA = 'd';
   private static final byte SESSION = 's';
@@ -62,16 +72,31 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private final ReadOptions reads = new ReadOptions();
   private final WriteOptions writes = new WriteOptions();
   private final WriteBatchWithIndex pending = new WriteBatchWithIndex(true);
-  private final Options options = new Options();
+  private final SafeOptions options = new SafeOptions();
+  private final List<RocksView> views = new ArrayList<>();
+  private MachineContext context;
   private Path directory;
   private RocksDB db;
+
+  /** Whether {@link #pending} has a save point before the writes of the current command. */
+  private boolean hasSavePoint;
+
+  private boolean hasWarnedOfWrite;
+  private boolean isHalfInstalled;
+
+  /** Why the pending write must not be committed; null if it may. */
+  private @Nullable RocksDBException failure;
 
   /** Takes the codecs of the commands and the results. */
   protected RocksMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
   }
 
-  /** Sets RocksDB's options. These suit many small databases in one process. */
+  /**
+   * Sets RocksDB's options. These suit many small databases in one process. An option that could
+   * lose data or make replicas differ, such as a compaction filter, is ignored with a warning; with
+   * the preset it refuses the start.
+   */
   protected void configure(Options options) {
     options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);
   }
@@ -87,14 +112,67 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /** Adds a value to the current batch. Only for {@code apply} and {@code onTime}. */
   protected final void put(byte[] key, byte[] value) throws RocksDBException {
-    requireOpen();
+    beforeWrite();
     pending.put(prefixed(DATA, key), value);
   }
 
   /** Deletes a key, which need not exist. Only for {@code apply} and {@code onTime}. */
   protected final void delete(byte[] key) throws RocksDBException {
-    requireOpen();
+    beforeWrite();
     pending.delete(prefixed(DATA, key));
+  }
+
+  private void beforeWrite() {
+    requireOpen();
+    if (!isStateChangeInProgress()) {
+      onWriteInRead();
+    }
+    if (!hasSavePoint) {
+      pending.setSavePoint();
+      hasSavePoint = true;
+    }
+  }
+
+  private void onWriteInRead() {
+    String why =
+        "put and delete are only for apply and onTime: elsewhere they change this replica alone."
+            + " Propose a command instead";
+    if (context.isStrict() || groupSettings().isStrict()) {
+      throw new IllegalStateException(why);
+    }
+    if (!hasWarnedOfWrite) {
+      hasWarnedOfWrite = true;
+      LOG.warn("{}: {}; the preset refuses this", directory, why, new Throwable("the write"));
+    }
+  }
+
+  @Override
+  protected R aroundCommand(Callable<R> command) throws Exception {
+    hasSavePoint = false;
+    R result;
+    try {
+      result = command.call();
+    } catch (Exception e) {
+      // Whatever apply has made of a storage error, the other replicas did not see it.
+      requireNoFailure();
+      throw e;
+    }
+    requireNoFailure();
+    return result;
+  }
+
+  @Override
+  protected void undoRejectedCommand() throws RocksDBException {
+    if (hasSavePoint) {
+      hasSavePoint = false;
+      pending.rollbackToSavePoint();
+    }
+  }
+
+  private void requireNoFailure() throws RocksDBException {
+    if (failure != null) {
+      throw failure;
+    }
   }
 
   /**
@@ -118,7 +196,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     // apply to the pending write.
     byte[] end = endOf(common);
     try (Slice bound = new Slice(end);
-        ReadOptions bounded = new ReadOptions();
+        ReadOptions bounded = inOrder();
         RocksIterator stored = database().newIterator(bounded.setIterateUpperBound(bound));
         RocksIterator row = pending.newIteratorWithBase(stored)) {
       row.seek(Arrays.compareUnsigned(from, prefix) > 0 ? prefixed(DATA, from) : common);
@@ -134,6 +212,23 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       throw unreadable(e);
     }
     return entries;
+  }
+
+  /** With a prefix extractor, a seek would otherwise skip the files that lack its prefix. */
+  private ReadOptions inOrder() {
+    ReadOptions ordered = new ReadOptions();
+    return ordered.setTotalOrderSeek(!options.hasForeignFormat);
+  }
+
+  @Override
+  public Snapshot canonicalState() throws IOException {
+    if (options.hasForeignFormat) {
+      throw new IOException("a state check needs RocksDB's default comparator and table format");
+    }
+    views.removeIf(RocksView::isReleased);
+    RocksView view = new RocksView(database(), directory, DATA);
+    views.add(view);
+    return view;
   }
 
   /** All entries and session rows as sorted lines, to compare small replicas in the simulator. */
@@ -164,32 +259,113 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected void readSessionRows(BiConsumer<byte[], byte[]> rows) throws RocksDBException {
-    try (RocksIterator row = database().newIterator()) {
-      for (row.seek(new byte[] {SESSION}); row.isValid() && row.key()[0] == SESSION; row.next()) {
+    try (ReadOptions ordered = inOrder();
+        RocksIterator row = database().newIterator(ordered)) {
+      if (options.hasForeignFormat) {
+        row.seekToFirst();
+      } else {
+        row.seek(new byte[] {SESSION}); // the last keys
+      }
+      for (; row.isValid(); row.next()) {
         byte[] key = row.key();
-        rows.accept(Arrays.copyOfRange(key, 1, key.length), row.value());
+        if (key.length > 0 && key[0] == SESSION) {
+          rows.accept(Arrays.copyOfRange(key, 1, key.length), row.value());
+        }
       }
       row.status(); // a read error ends the loop just as the last row does
+    } catch (RocksDBException e) {
+      throw RocksFailures.causedBy(RocksFailures.classify(directory, e), e);
     }
   }
 
   @Override
   protected void commit(long index) throws RocksDBException {
+    requireNoFailure();
     // One write, so that a crash keeps both the changes and their index, or neither.
     pending.put(INDEX, Codec.LONG.encode(index));
-    db.write(writes, pending);
+    try {
+      database().write(writes, pending);
+    } catch (RocksDBException e) {
+      failure = RocksFailures.causedBy(RocksFailures.classify(directory, e), e);
+      throw failure;
+    }
+    discardPending();
+  }
+
+  private void discardPending() {
     pending.clear();
+    hasSavePoint = false;
+    failure = null;
   }
 
   @Override
   protected long openDatabase(MachineContext context) throws IOException, RocksDBException {
+    this.context = context;
     directory = context.directory();
+    chooseOptions();
+    return openFiles();
+  }
+
+  private void chooseOptions() {
+    options.mayHaveUnsafeFiles =
+        RocksFiles.hasCurrent(directory) && !Files.exists(directory.resolve(SAFE_OPTIONS));
     configure(options.setCreateIfMissing(true));
-    db = RocksDB.open(options, directory.toString());
-    byte[] owner = db.get(OWNER);
-    context.checkOwner(owner == null ? null : new String(owner, UTF_8));
-    db.put(OWNER, context.owner().getBytes(UTF_8));
-    return storedIndex();
+    options.resetUnsafe();
+    List<String> unsafe = new ArrayList<>(options.ignored);
+    unsafe.addAll(options.kept);
+    if (context.isStrict() && !unsafe.isEmpty()) {
+      throw new IllegalArgumentException(
+          "configure(Options) sets what a replicated database cannot use: "
+              + String.join(", ", unsafe)
+              + (options.kept.isEmpty()
+                  ? "; remove it"
+                  : "; the existing files need it, so start without the preset"));
+    }
+    if (!options.ignored.isEmpty()) {
+      LOG.warn("{}: ignoring these RocksDB options: {}", directory, options.ignored);
+    }
+    if (!options.kept.isEmpty()) {
+      LOG.warn(
+          "{}: the existing files need these RocksDB options, with which replicas can differ: {}; move the data into a group that starts without them",
+          directory,
+          options.kept);
+    }
+  }
+
+  private long openFiles() throws IOException, RocksDBException {
+    if (!RocksFiles.hasDatabase(directory)) {
+      markOptionsSafe(); // first, or a crash would leave files that seem to be an earlier release's
+    }
+    try {
+      db = RocksDB.open(options, directory.toString());
+      byte[] owner = db.get(OWNER);
+      context.checkOwner(owner == null ? null : new String(owner, UTF_8));
+      db.put(OWNER, context.owner().getBytes(UTF_8));
+      markOptionsSafe();
+      return storedIndex();
+    } catch (RocksDBException e) {
+      throw RocksFailures.classify(directory, e);
+    }
+  }
+
+  private void markOptionsSafe() throws IOException {
+    Path marker = directory.resolve(SAFE_OPTIONS);
+    if (options.kept.isEmpty() && !Files.exists(marker)) {
+      try {
+        Files.createFile(marker);
+      } catch (IOException e) {
+        throw new TransientStorageException("cannot create " + marker + ": " + e, e);
+      }
+    }
+  }
+
+  @Override
+  protected long reopenDatabaseAfterFailure() throws IOException, RocksDBException {
+    closeDatabase();
+    if (isHalfInstalled) {
+      throw new CorruptDataException("an install into " + directory + " has not finished", null);
+    }
+    return openFiles();
   }
 
   private long storedIndex() throws IOException, RocksDBException {
@@ -202,7 +378,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     try {
       database().flushWal(true); // syncWal would miss the buffer of setManualWalFlush
       return CompletableFuture.completedFuture(storedIndex());
-    } catch (IOException | RocksDBException e) {
+    } catch (RocksDBException e) {
+      return CompletableFuture.failedFuture(RocksFailures.classify(directory, e));
+    } catch (IOException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -213,39 +391,52 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       checkpoint.createCheckpoint(target.toString()); // hard links to the table files
       return Checkpoint.COMPLETE;
     } catch (RocksDBException e) {
-      throw new IOException(e);
+      throw RocksFailures.classify(directory, e);
+    }
+  }
+
+  @Override
+  public void verifyCheckpoint(Path checkpoint) throws IOException {
+    if (!options.hasForeignFormat) {
+      RocksFiles.verify(checkpoint, OWNER);
     }
   }
 
   @Override
   protected void installDatabase(Path checkpoint, long index) throws IOException, RocksDBException {
-    // RocksDB would create an empty database beside the files of another kind.
-    if (!Files.exists(checkpoint.resolve("CURRENT"))) {
-      throw new IOException(
-          checkpoint + " is no RocksDB checkpoint; use the same database on all members");
+    RocksFiles.requireCheckpoint(checkpoint);
+    closeDatabase();
+    isHalfInstalled = true;
+    try {
+      RocksFiles.replace(directory, checkpoint);
+    } catch (IOException e) {
+      throw new TransientStorageException("cannot copy " + checkpoint + ": " + e, e);
     }
-    db.close();
-    for (Path file : filesIn(directory)) {
-      Files.delete(file);
+    markOptionsSafe();
+    try {
+      db = RocksDB.open(options, directory.toString());
+      commit(index);
+      db.flushWal(true);
+      isHalfInstalled = false;
+    } catch (RocksDBException e) {
+      throw RocksFailures.classify(directory, e);
     }
-    for (Path file : filesIn(checkpoint)) {
-      Path copy = directory.resolve(file.getFileName());
-      // The checkpoint must stay as it is, and table files are the only ones that never change.
-      // On Windows an open link can keep the checkpoint from being renamed or deleted.
-      boolean links = file.toString().endsWith(".sst") && !DataFiles.isWindows();
-      DataFiles.sync(links ? Files.createLink(copy, file) : Files.copy(file, copy));
+  }
+
+  private void closeDatabase() {
+    views.forEach(RocksView::release);
+    views.clear();
+    if (db != null) {
+      db.close();
     }
-    DataFiles.syncDirectory(directory);
-    db = RocksDB.open(options, directory.toString());
-    commit(index);
-    db.flushWal(true);
+    if (pending.isOwningHandle()) {
+      discardPending();
+    }
   }
 
   @Override
   public void close() {
-    if (db != null) {
-      db.close();
-    }
+    closeDatabase();
     pending.close();
     writes.close();
     reads.close();
@@ -265,7 +456,14 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   }
 
   private IllegalStateException unreadable(RocksDBException e) {
-    return new IllegalStateException("cannot read " + directory + ": " + e.getMessage(), e);
+    IOException classified = RocksFailures.classify(directory, e);
+    if (isStateChangeInProgress()) {
+      // apply may catch the exception, and would then go on with data that others do not have.
+      failure = RocksFailures.causedBy(classified, e);
+    } else {
+      context.reportFailure(classified);
+    }
+    return new IllegalStateException("cannot read " + directory + ": " + e.getMessage(), classified);
   }
 
   /** The lowest key above all that have the prefix, whose first byte is not 0xff. */
@@ -281,11 +479,5 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   private static byte[] prefixed(byte prefix, byte[] key) {
     return ByteBuffer.allocate(1 + key.length).put(prefix).put(key).array();
-  }
-
-  private static List<Path> filesIn(Path directory) throws IOException {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.toList();
-    }
   }
 }
