@@ -10,6 +10,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
@@ -23,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
@@ -43,6 +45,7 @@ final class Hosts {
   final Map<Long, Integer> versions = new TreeMap<>();
   final Map<Long, String> addresses = new TreeMap<>();
   final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
+  Consumer<NodeOptions.Builder> options = builder -> {};
   int featureLevel = RaftHost.supportedFeatureLevel();
   private final Map<Long, Shards<Leases.Command, Long, Leases>> shards = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
@@ -81,7 +84,7 @@ final class Hosts {
         RaftHost.manualBuilder(clock)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
-            .options(options -> options.trailingEntries(0).repair(true))
+            .options(builder -> options.accept(builder.trailingEntries(0).repair(true)))
             .build();
     int version = versions.getOrDefault(id, 1);
     try {

@@ -127,6 +127,29 @@ class RemoteClientTest extends RemoteFixture {
   }
 
   @Test
+  void rejectionNamesItsCodeAndSettlesALostAttempt() throws Exception {
+    cluster.isPreset = true;
+    var host = single(server -> server);
+    Relay relay = closing(new Relay(host.server.port()));
+    var client =
+        client(
+            RemoteClient.builder(relay.address(), host.address)
+                .attemptTimeout(Duration.ofSeconds(1)));
+    client.propose(1L).get();
+    AtomicInteger runs = new AtomicInteger();
+    host.machine.onApply = runs::incrementAndGet;
+    relay.dropsResponses = true;
+    assertThatThrownBy(client.propose(Long.MIN_VALUE)::get)
+        .cause()
+        .isInstanceOfSatisfying(
+            RemoteRefusedException.class,
+            e ->
+                assertThat(List.of(e.reason(), e.code())).containsExactly("DECLINED", "too-small"));
+    assertThat(runs).hasValue(1);
+    assertThat(client.propose(1L).get().result()).isEqualTo(2);
+  }
+
+  @Test
   void expiredSessionIsReplacedOnlyForCommandsThatCannotHaveRun() throws Exception {
     var host = single(server -> server);
     Relay relay = closing(new Relay(host.server.port()));

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.shard.Shards;
@@ -35,6 +36,10 @@ public final class TestCluster implements AutoCloseable {
 
     @Override
     protected Long apply(Long amount, long index) {
+      if (amount == Long.MIN_VALUE) {
+        onApply.run();
+        throw RejectedException.of("too-small", "the amount is too small");
+      }
       long sum = total + amount;
       total = sum;
       onApply.run();
@@ -93,6 +98,7 @@ public final class TestCluster implements AutoCloseable {
   }
 
   private final List<Host> hosts = new ArrayList<>();
+  public boolean isPreset;
   private Path directory;
   private boolean isSharded;
   private UnaryOperator<RemoteServer.Builder> settings;
@@ -136,6 +142,9 @@ public final class TestCluster implements AutoCloseable {
             .self(id)
             .storage(Wal.in(WalConfig.of(directory.resolve("host" + id)).withSegmentBytes(1 << 20)))
             .transport(NettyTransport.builder().bind(it.peerAddress).build());
+    if (isPreset) {
+      builder.preset();
+    }
     it.host =
         (founders == null ? builder.join(host(1).peerAddress) : builder.bootstrap(founders))
             .start();
