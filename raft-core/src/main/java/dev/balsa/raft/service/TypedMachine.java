@@ -33,6 +33,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   final Checks checks = new Checks(this);
   boolean isChanging;
   private final Codec<C> commands;
+  private long entryIndex;
 
   TypedMachine(Codec<C> commands, Codec<R> results) {
     this(commands, results, Shape.OPAQUE);
@@ -62,6 +63,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     try {
       for (int i = 0; i < batch.size(); i++) {
         index = batch.index(i);
+        entryIndex = index;
         batch.result(i, applyEntry(batch.commandNoCopy(i), index));
       }
       index = batch.lastIndex();
@@ -81,6 +83,22 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final boolean isStateChangeInProgress() {
     return isChanging;
+  }
+
+  /**
+   * The index of the entry that is being applied, or that this instance applied last; 0 before the
+   * first. It shows a base class for a database where one call of {@code onTime} ends.
+   */
+  protected final long currentEntryIndex() {
+    return entryIndex;
+  }
+
+  /**
+   * {@link Timed#now} in milliseconds since 1970, also on a member whose code lacks that interface.
+   * It is 0 until the group's first time entry.
+   */
+  protected final long replicatedTimeMillis() {
+    return control.time;
   }
 
   /**
