@@ -226,6 +226,10 @@ public final class RaftHost implements AutoCloseable {
     return context.state.closing;
   }
 
+  CompletableFuture<Void> discardState(GroupLoop<?> failed) {
+    return host.discardState(failed);
+  }
+
   CompletableFuture<Void> stop(GroupLoop<?> instance) {
     return host.stop(instance);
   }

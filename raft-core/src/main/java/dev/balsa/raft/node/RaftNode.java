@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -16,6 +15,7 @@ import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.Refusals;
+import dev.balsa.raft.node.request.ReplaceAsk;
 import dev.balsa.raft.node.request.Request;
 import dev.balsa.raft.node.request.RestoreAsk;
 import dev.balsa.raft.node.request.SnapshotAsk;
@@ -23,6 +23,7 @@ import dev.balsa.raft.node.request.Transfer;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.threads.HostThreads;
+import dev.balsa.raft.spi.MachineControl;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -546,6 +547,31 @@ public final class RaftNode<R> implements AutoCloseable {
     return submit(new RestoreAsk(loop.gates().requests, future), future);
   }
 
+  /**
+   * Replaces this member's state by the leader's, and keeps the old database or snapshot. Use it on
+   * a replica that a state check has named, or that alone has halted or failed. A leader transfers
+   * leadership first. Until the new state is here, the member votes and replicates but applies
+   * nothing, and refuses reads with {@code RESTORING}.
+   *
+   * <p>Completes when the request is durable, so that a restart continues it. {@link #repairs}
+   * shows the progress. A group that has {@linkplain #terminated ended} with a failure is stopped
+   * instead, and its state is replaced when it is added to the host again.
+   *
+   * <p>Fails with {@link RefusedException}, and changes nothing, below feature level 3, if the host
+   * has stopped, or if no other voter answers within the request timeout that it can supply the
+   * state. A group that has ended cannot ask, and needs only a reachable voter. For any thread.
+   */
+  public CompletableFuture<Void> replaceState() {
+    if (loop.health().hasFailed()) {
+      return host.discardState(loop);
+    }
+    HostFuture<Void> future = newFuture();
+    if (!loop.gates().requests.maybeEnter(0)) {
+      return refuseAsOverloaded(future, loop.gates().requests);
+    }
+    return submit(new ReplaceAsk(loop.gates().requests, future), future);
+  }
+
   private <T> CompletableFuture<T> submit(Request<?> request, CompletableFuture<T> future) {
     if (loop.health().isClosing()) {
       request.refuse(new Refusal(Refusal.Reason.STOPPED, leader()));
@@ -598,6 +624,16 @@ public final class RaftNode<R> implements AutoCloseable {
   /** The unfinished repairs of this group and of the whole data directory; normally empty. */
   public List<RepairStatus> repairs() {
     return context.repairs.of(loop.id());
+  }
+
+  /** Whether this member waits for another member's state, and serves no reads until it has it. */
+  public boolean isRestoring() {
+    return loop.health().isRestoring() || loop.health().stateFence().isRaised();
+  }
+
+  /** Whether this member has found its database corrupt, and has not replaced it yet. */
+  public boolean isCorrupt() {
+    return loop.health().stateFence().isCorrupt();
   }
 
   /** Whether the node takes part. */

@@ -10,17 +10,22 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
 import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.raft.spi.TransientStorageException;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * next is derived from the catalog and the replica alone, so a restart continues where a crash left
  * off.
  *
- * <p><b>Threads.</b> A step of the {@link Dispatcher}, but for {@link #serving}.
+ * <p><b>Threads.</b> A step of the {@link Dispatcher}, but for {@link #serving}, {@link #pending}
+ * and {@link #problems}.
  */
 @NullMarked
 final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Dispatcher.Follower {
@@ -43,17 +49,31 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
    */
   private static final long PATIENCE_MILLIS = 2_000;
 
+  /** The first and the longest pause after a start that has failed for a cause that can pass. */
+  private static final long MIN_RETRY_MILLIS = 250;
+
+  private static final long MAX_RETRY_MILLIS = 16_000;
+
   private static final int MAX_PROBLEM_LENGTH = 500;
+
+  /** A chain of causes can be a cycle. */
+  private static final int MAX_CAUSES = 32;
 
   /** The replicas that take requests. For any thread. */
   final Map<Long, Replica<R, M>> serving = new ConcurrentHashMap<>();
+
+  /** The shards that are placed here and whose replica has not started. For any thread. */
+  final Set<Long> pending = new ConcurrentSkipListSet<>();
+
+  /** The last failed start of each pending replica. */
+  private final Map<Long, FailedStart> failedStarts = new ConcurrentHashMap<>();
 
   private final Cluster cluster;
   private final RaftHost host;
   private final LongFunction<M> machines;
   private final Consumer<Replica<R, M>> onStart;
   private final Set<Long> stored;
-  private final Map<Long, Replica<R, M>> running = new HashMap<>();
+  private final Map<Long, Replica<R, M>> running = new ConcurrentHashMap<>();
   private final Map<Long, Failure> failures = new HashMap<>();
   private final Set<Long> due = new LinkedHashSet<>();
   private final Set<Long> unfinished = new TreeSet<>();
@@ -69,6 +89,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private boolean isCurrent;
 
   private record Failure(String problem, long at, long reportAt, String reported) {}
+
+  private record FailedStart(Throwable cause, long at, long pauseMillis) {}
 
   LocalReplicas(Cluster cluster, LongFunction<M> machines, Consumer<Replica<R, M>> onStart) {
     this.cluster = cluster;
@@ -115,6 +137,12 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private void updateServing(long id) {
     Placement shard = cluster.catalog().known(id);
     Replica<R, M> replica = running.get(id);
+    if (replica == null && shard.hosts().contains(cluster.self())) {
+      pending.add(id);
+    } else {
+      pending.remove(id);
+      failedStarts.remove(id);
+    }
     if (replica != null
         && shard.owns(cluster.self(), replica.node().status().membership())
         && shard.phase() != Phase.CREATING
@@ -147,6 +175,101 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         : "";
   }
 
+  /** See {@link Shards#localProblems}. For any thread. */
+  Map<Long, String> problems() {
+    Map<Long, String> found = new TreeMap<>();
+    failedStarts.forEach((id, failed) -> found.put(id, line("cannot start: ", failed.cause())));
+    running.forEach(
+        (id, replica) -> {
+          NodeState state = replica.node().state();
+          // A replica that is stopped in order to be deleted is no problem.
+          if (state == NodeState.FAILED
+              || (state == NodeState.STOPPED && serving.containsKey(id))) {
+            found.put(id, "is " + state + "; see this host's log");
+          }
+        });
+    return Collections.unmodifiableMap(found);
+  }
+
+  /** See {@link Shards#restartReplica}. */
+  void restart(long id, Dispatcher.Task<@Nullable Void> task) {
+    requirePlaced(id);
+    Replica<R, M> replica = running.get(id);
+    if (replica == null) {
+      awaitStart(id, task);
+    } else if (replica.node().state() == NodeState.RUNNING) {
+      task.result.complete(null);
+    } else {
+      task.mayHaveEffect = true;
+      // Not a step of the task: a caller that gives up must not leave the replica stopped.
+      task.then(
+          replica
+              .node()
+              .stopGroup()
+              .thenRunAsync(() -> forget(id, replica), cluster.dispatcher()::execute),
+          stopped -> awaitStart(id, task));
+    }
+  }
+
+  private void forget(long id, Replica<R, M> stopped) {
+    running.remove(id, stopped);
+    updateServing(id);
+    due.add(id);
+  }
+
+  private void awaitStart(long id, Dispatcher.Task<@Nullable Void> task) {
+    failures.remove(id);
+    FailedStart before =
+        failedStarts.computeIfPresent(
+            id, (key, last) -> new FailedStart(last.cause(), last.at(), 0));
+    due.add(id);
+    task.await(
+        id,
+        () -> !pending.contains(id) || !Objects.equals(failedStarts.get(id), before),
+        () -> {
+          requirePlaced(id);
+          FailedStart failed = failedStarts.get(id);
+          if (failed == null) {
+            task.result.complete(null);
+          } else {
+            task.result.completeExceptionally(failed.cause());
+          }
+        });
+  }
+
+  /** See {@link Shards#replaceReplica}. */
+  void replace(long id, Dispatcher.Task<@Nullable Void> task) {
+    requirePlaced(id);
+    Replica<R, M> replica = running.get(id);
+    if (replica == null) {
+      throw new ShardException(
+          ShardException.Reason.INVALID,
+          "the replica of shard %s has not started on host %s (%s); fix the cause, or move the replica to another host"
+              .formatted(id, cluster.self(), problems().getOrDefault(id, "it is starting")));
+    }
+    task.mayHaveEffect = true;
+    task.then(
+        replica.node().replaceState(),
+        recorded -> {
+          if (host.find(id).isPresent()) {
+            task.result.complete(null);
+          } else {
+            restart(id, task);
+          }
+        });
+  }
+
+  private void requirePlaced(long id) {
+    Placement shard = cluster.catalog().live(id);
+    if (!shard.hosts().contains(cluster.self())) {
+      throw new ShardException(
+          ShardException.Reason.NOT_HERE,
+          "host %s has no replica of shard %s; use one of hosts %s"
+              .formatted(cluster.self(), id, shard.hosts()),
+          cluster.describeHosts(shard.hosts()));
+    }
+  }
+
   private boolean isSettled(long id, Placement shard) {
     Replica<R, M> replica = running.get(id);
     if (shard.obsolete().containsKey(cluster.self())) {
@@ -174,6 +297,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       return;
     }
     unfinished.add(id);
+    boolean isStart = pending.contains(id) && !shard.obsolete().containsKey(cluster.self());
     CompletableFuture<?> step;
     try {
       step = nextStep(id, shard);
@@ -192,6 +316,9 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
                   failures.remove(id);
                   due.add(id);
                 } else {
+                  if (isStart && pending.contains(id)) {
+                    onStartFailed(id, failure);
+                  }
                   onFailure(id, shard, failure);
                 }
               });
@@ -219,11 +346,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       return delete(id, shard, obsoleteBy);
     }
     if (replica == null) {
-      Failure last = failures.get(id);
-      boolean isPausing =
-          last != null && cluster.dispatcher().millis() - last.at() < PATIENCE_MILLIS;
       // A stored replica need not wait for the catalog to have a quorum.
-      return (isCurrent || stored.contains(id)) && !isPausing ? start(id, shard) : null;
+      return (isCurrent || stored.contains(id)) && !isPausing(id) ? start(id, shard) : null;
     }
     if (!isCurrent) {
       return null;
@@ -232,6 +356,36 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     return problem.isEmpty()
         ? new ShardSteps(cluster, shard, replica).next()
         : CompletableFuture.failedFuture(new IllegalStateException(problem));
+  }
+
+  private boolean isPausing(long id) {
+    long now = cluster.dispatcher().millis();
+    FailedStart start = failedStarts.get(id);
+    if (start != null) {
+      return now - start.at() < start.pauseMillis();
+    }
+    Failure last = failures.get(id);
+    return last != null && now - last.at() < PATIENCE_MILLIS;
+  }
+
+  private void onStartFailed(long id, Throwable cause) {
+    FailedStart last = failedStarts.get(id);
+    long doubled = Math.max(MIN_RETRY_MILLIS, last == null ? 0 : 2 * last.pauseMillis());
+    boolean canPass =
+        Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
+            .limit(MAX_CAUSES)
+            .anyMatch(TransientStorageException.class::isInstance);
+    long pause = canPass ? Math.min(doubled, MAX_RETRY_MILLIS) : PATIENCE_MILLIS;
+    failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause));
+  }
+
+  /** One bounded line of text, whatever the message holds. */
+  private static String line(String prefix, Throwable cause) {
+    String text =
+        (prefix + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
+            .replaceAll("\\p{Cc}", " ");
+    return text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH))
+        .replaceAll("\\p{Cs}", "?");
   }
 
   private CompletableFuture<?> delete(long id, Placement shard, long operation) {
@@ -297,13 +451,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         shard.obsolete().containsKey(cluster.self())
             ? "the obsolete replica is kept; if it is this shard's, call forceDeleteGroup there: "
             : "";
-    String text =
-        (problemPrefix()
-                + remedy
-                + Objects.requireNonNullElse(cause.getMessage(), cause.toString()))
-            .replaceAll("\\p{Cc}", " ");
-    String problem =
-        text.substring(0, Math.min(text.length(), MAX_PROBLEM_LENGTH)).replaceAll("\\p{Cs}", "?");
+    String problem = line(problemPrefix() + remedy, cause);
     long now = cluster.dispatcher().millis();
     Failure last = failures.get(id);
     // Elections are paced, so many new shards take longer than one.

@@ -15,6 +15,7 @@ import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -185,6 +186,41 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
         cluster.describeHosts(others).stream()
             .sorted(Comparator.comparing(host -> !host.isReachable()))
             .toList());
+  }
+
+  /**
+   * Starts this host's replica again, with a new state machine, if it has failed, halted or stopped
+   * or could not start. Has no effect on one that runs. Completes when the replica has started,
+   * which is before it has caught up, or fails with what the start has thrown. Fails with {@code
+   * NOT_HERE} if the shard is not placed on this host.
+   */
+  public CompletableFuture<@Nullable Void> restartReplica(long shard) {
+    return cluster.dispatcher().<@Nullable Void>begin(task -> replicas.restart(shard, task));
+  }
+
+  /**
+   * Calls {@link RaftNode#replaceState} on this host's replica, also if it does not serve, and
+   * restarts one that has failed. Fails as that does, with {@code NOT_HERE} if the shard is not
+   * placed on this host, and with {@code INVALID} if the replica has not started.
+   */
+  public CompletableFuture<@Nullable Void> replaceReplica(long shard) {
+    return cluster.dispatcher().<@Nullable Void>begin(task -> replicas.replace(shard, task));
+  }
+
+  /**
+   * This host's replicas that cannot start, or have failed, halted or stopped, each with one line
+   * that says which; ascending by shard. Normally empty. Does not block.
+   */
+  public Map<Long, String> localProblems() {
+    return replicas.problems();
+  }
+
+  /**
+   * The shards whose replica on this host is starting or cannot start, as far as this host's copy
+   * of the catalog knows. Does not block.
+   */
+  public Set<Long> pendingReplicas() {
+    return Set.copyOf(replicas.pending);
   }
 
   /**

@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
  * called meanwhile. The host calls {@link #close} exactly once, when the group stops, fails or
  * cannot start, so also if {@link #open} threw or was never called.
  *
+ * <p><b>Corruption.</b> If any method throws a {@link CorruptDataException}, or an exception that
+ * it caused, the host fetches a peer's checkpoint. Until then it calls only {@link
+ * #verifyCheckpoint}, {@link #install} and {@link #close}. So those must work although {@link
+ * #open} has failed, and {@code install} must discard a batch that was left unfinished.
+ *
  * @param <R> what applying a command results in
  */
 @NullMarked
@@ -48,7 +53,7 @@ public interface DurableStateMachine<R extends @Nullable Object>
    *
    * <p>The files must hold every applied batch, flushed or not, and must never change afterwards.
    * Subdirectories are allowed, symbolic links are not. A member that receives a checkpoint makes
-   * one too, to find the files that it need not fetch.
+   * its own too: to find the files that it need not fetch, and to save its old database.
    */
   Checkpoint checkpoint(Path directory) throws IOException;
 

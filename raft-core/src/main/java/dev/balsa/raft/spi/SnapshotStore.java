@@ -46,6 +46,20 @@ public interface SnapshotStore {
   }
 
   /**
+   * As {@link #setAside}, for a snapshot that need not be corrupt: the operator replaces the state.
+   *
+   * @return whether it {@linkplain #isSetAside is set aside} now; the default does nothing
+   */
+  default boolean setAsideIntact(long group, EntryId id) throws IOException {
+    return false;
+  }
+
+  /** Whether this snapshot was set aside, and none with its id has been stored since. */
+  default boolean isSetAside(long group, EntryId id) throws IOException {
+    return false;
+  }
+
+  /**
    * Removes finished snapshots older than {@code id}. One that is being read stays at least until
    * its last reader closes it.
    */

@@ -60,7 +60,7 @@ class HostLayersTest {
       "request"
     },
     {"check", "control", "request"},
-    {"repair", "snapshot", "storage", "peers"},
+    {"repair", "snapshot", "storage", "peers", "durable"},
     {"leadership", "reconfig", "peers", "request"},
     {"snapshot", "durable", "apply", "storage", "request"},
     {"apply", "durable", "request"},

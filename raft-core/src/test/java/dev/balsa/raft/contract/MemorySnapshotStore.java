@@ -9,6 +9,7 @@ import dev.balsa.raft.spi.SnapshotStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,6 +34,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
   private IOException failure;
   private IOException openFailure;
   private final Set<Key> corrupt = new TreeSet<>();
+  private final Set<Key> withdrawn = new HashSet<>();
   private int setAside;
 
   /**
@@ -58,6 +60,22 @@ public final class MemorySnapshotStore implements SnapshotStore {
     boolean isMoved = corrupt.remove(key) && finished.remove(key) != null;
     setAside += isMoved ? 1 : 0;
     return isMoved;
+  }
+
+  @Override
+  public synchronized boolean setAsideIntact(long group, EntryId id) {
+    Key key = new Key(group, id);
+    if (finished.remove(key) != null) {
+      setAside++;
+      withdrawn.add(key);
+    }
+    return isSetAside(group, id);
+  }
+
+  @Override
+  public synchronized boolean isSetAside(long group, EntryId id) {
+    Key key = new Key(group, id);
+    return withdrawn.contains(key) && !finished.containsKey(key);
   }
 
   public synchronized int countSetAside() {

@@ -15,14 +15,16 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /** What the tests of sleeping groups ask of a {@link TestCluster}. */
-final class SleepingCluster {
+public final class SleepingCluster {
   private SleepingCluster() {}
 
   static long gauge(TestMember member, String name) {
+    return gauge(member.host, name);
+  }
+
+  public static long gauge(RaftHost host, String name) {
     Map<String, LongSupplier> gauges = new HashMap<>();
-    member
-        .host
-        .metrics()
+    host.metrics()
         .visit(
             new MetricVisitor() {
               @Override

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
@@ -46,6 +47,10 @@ final class Hosts {
   final Map<Long, String> addresses = new TreeMap<>();
   final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
   Consumer<NodeOptions.Builder> options = builder -> {};
+
+  /** Gets the id of a host that is about to start a replica. */
+  LongConsumer beforeStart = id -> {};
+
   int featureLevel = RaftHost.supportedFeatureLevel();
   private final Map<Long, Shards<Leases.Command, Long, Leases>> shards = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
@@ -90,7 +95,13 @@ final class Hosts {
     try {
       shards.put(
           id,
-          Shards.on(host, Leases.COMMANDS, shard -> new Leases(version))
+          Shards.on(
+                  host,
+                  Leases.COMMANDS,
+                  shard -> {
+                    beforeStart.accept(id);
+                    return new Leases(version);
+                  })
               .founders(Members.of("1=m1", "2=m2", "3=m3"))
               .supportedVersion(version)
               .clientAddress("http://h" + id)

@@ -30,6 +30,7 @@ class Leases extends TypedStateMachine<Leases.Command, Long, Leases.State>
   static final Codec<Command> COMMANDS = Codec.of(Command.class);
 
   long total;
+  boolean isBroken;
   List<Instant> fired = new ArrayList<>();
   private List<Instant> ends = new ArrayList<>();
   private final int supported;
@@ -46,6 +47,9 @@ class Leases extends TypedStateMachine<Leases.Command, Long, Leases.State>
 
   @Override
   protected Long apply(Command command, long index) {
+    if (isBroken) {
+      throw new IllegalStateException("injected");
+    }
     if (command instanceof Grant grant) {
       ends.add(now().plusMillis(grant.millis()));
       return now().toEpochMilli();

@@ -179,6 +179,9 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups that wait for another member's state")
   public final Gauge groupsRestoring = new Gauge();
 
+  @Help(unit = "groups", text = "Groups whose database here is corrupt and not yet replaced")
+  public final Gauge groupsCorrupt = new Gauge();
+
   @Help(unit = "groups", text = "Groups whose last snapshot or flush failed")
   public final Gauge groupsFailingSnapshots = new Gauge();
 

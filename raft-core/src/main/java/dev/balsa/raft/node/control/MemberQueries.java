@@ -34,6 +34,7 @@ public final class MemberQueries implements GroupPart {
 
   public static final int STATE_CHECK = 2;
   public static final int SKIP = 3;
+  public static final int STATE_SUPPLY = 4;
   public static final int SHAPES = 12;
 
   private final HostContext context;

@@ -41,6 +41,9 @@ public final class CheckpointFetch {
     void onFetched(SnapshotMetadata snapshot, long bytes);
 
     void onFailed(Throwable cause);
+
+    /** The checkpoint at this index has arrived as it was sent, and is corrupt. */
+    void onCorrupt(long index, Throwable cause);
   }
 
   private final HostContext context;
@@ -359,7 +362,18 @@ public final class CheckpointFetch {
 
     private void finish() {
       try {
-        staging.assemble();
+        // Before the core hears of it, which would give up this member's log and database for it.
+        staging.assemble(machine::verify);
+      } catch (IOException | RuntimeException e) {
+        if (Failures.corruption(e) == null) {
+          fail(e);
+        } else {
+          context.checkpointSpace.release(staging);
+          group.post(() -> listener.onCorrupt(snapshot.index(), e));
+        }
+        return;
+      }
+      try {
         context.checkpointSpace.release(staging);
         SnapshotStore store = context.storage.snapshots();
         store.removeAbove(group.id(), latest);

@@ -83,6 +83,10 @@ public final class CheckpointServer implements GroupPart {
 
   /** See {@code Transport.Listener.openCheckpoint}. For any thread; does not block. */
   public synchronized SnapshotStore.@Nullable Source open(EntryId id, long end) throws IOException {
+    // At once: the loop may not have dropped the checkpoints of a discarded state yet.
+    if (group.health().stateFence().reason() != null) {
+      throw new IOException("this member's own state is being replaced");
+    }
     if (discardIf(ServedCheckpoint::isBroken)) {
       group.post(
           () ->
@@ -131,9 +135,11 @@ public final class CheckpointServer implements GroupPart {
     private @Nullable SnapshotMetadata snapshot;
 
     private long restoresBefore;
+    private volatile long generation;
 
     @Override
     public void onBegun(long index) {
+      generation = machine.generation();
       group.post(
           () -> {
             // A state that is about to be replaced must not spread to other members.
@@ -187,6 +193,8 @@ public final class CheckpointServer implements GroupPart {
               .add(Task.of(() -> hashSlice(directory, found, term, hasher)));
           return;
         }
+        // After the hashes, which then prove to a peer that it has the bytes that were verified.
+        verify(directory);
         hashes = hasher.cache();
         Manifest manifest = new Manifest(found, term, hasher.items());
         ServedCheckpoint made =
@@ -202,6 +210,15 @@ public final class CheckpointServer implements GroupPart {
         group.post(() -> serve(made, restoresBefore));
       } catch (IOException | RuntimeException e) {
         abandon(directory, e);
+      }
+    }
+
+    private void verify(Path directory) throws IOException {
+      try {
+        machine.verify(directory);
+      } catch (IOException | RuntimeException e) {
+        machine.maybeDiscard(e, generation);
+        throw e;
       }
     }
 
@@ -225,7 +242,24 @@ public final class CheckpointServer implements GroupPart {
   /** The state is being replaced. It may have been corrupt, and so may its checkpoints. */
   public synchronized void onRestoring() {
     restores++;
+    hashes = Map.of();
     discardIf(checkpoint -> true);
+  }
+
+  /**
+   * A peer has found a checkpoint corrupt. Its word is no proof: the next checkpoint is verified
+   * here like any other, and that decides whether the database is corrupt.
+   */
+  public synchronized void onRejected(long index) {
+    if (discardIf(checkpoint -> checkpoint.id().index() == index)) {
+      hashes = Map.of();
+      supply.onFailure(
+          new IOException("a peer has found the checkpoint at index " + index + " corrupt"));
+      if (!isMaking) {
+        isMaking = true;
+        make(index);
+      }
+    }
   }
 
   /** Returns whether it discarded any. */

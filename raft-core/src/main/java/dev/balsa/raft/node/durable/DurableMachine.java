@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
-import dev.balsa.raft.spi.CorruptDataException;
-import dev.balsa.raft.node.context.StateFence;
-import java.util.function.Consumer;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
@@ -15,6 +13,7 @@ import dev.balsa.raft.spi.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -23,6 +22,7 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -91,6 +91,8 @@ public final class DurableMachine {
   private volatile boolean isInBatch;
 
   private final StateFence fence;
+  private final Installer installer;
+  private volatile @Nullable Exception installFailure;
   private volatile Consumer<IOException> onTransientFailure = failure -> {};
 
   /**
@@ -113,6 +115,7 @@ public final class DurableMachine {
     this.files = new MachineDirectory(root, health.id());
     this.binding = new MachineBinding(context.identity, health.id(), files, isImport);
     this.fence = health.stateFence();
+    this.installer = new Installer(machine, files, fence);
     binding.connect(context.options.strict(), this::onReported);
   }
 
@@ -132,12 +135,50 @@ public final class DurableMachine {
    * whether it is. For any thread.
    */
   public boolean maybeDiscard(Throwable failure) {
-    CorruptDataException corruption = Failures.corruption(failure);
-    if (corruption != null) {
-      String found = MachineDirectory.printable(String.valueOf(corruption.getMessage()));
-      fence.discard(new StateFence.Reason(true, "the database is corrupt (" + found + ")"));
+    return maybeDiscard(failure, fence.generation());
+  }
+
+  /** The same for work that began in this {@linkplain #generation generation} of the state. */
+  boolean maybeDiscard(Throwable failure, long generation) {
+    boolean isCorrupt = Failures.corruption(failure) != null;
+    if (isCorrupt && generation == fence.generation()) {
+      fence.discard(new StateFence.Reason(true, Failures.describe(failure)));
     }
-    return corruption != null;
+    return isCorrupt;
+  }
+
+  /** For any thread. */
+  long generation() {
+    return fence.generation();
+  }
+
+  /** Makes it survive a restart that the database is discarded. For the snapshot worker. */
+  public void recordDiscard() throws IOException {
+    if (!isClosed && !context.state.terminated) {
+      installer.recordDiscard();
+    }
+  }
+
+  /** What an operator can do if no peer can supply the state. For any thread. */
+  public String remedyForDiscard() {
+    return "the files in %s are kept; restore a backup, or stop this member, delete %s if it exists, and start it to use them as they are"
+        .formatted(files, files.discarded());
+  }
+
+  /** Has the machine check a checkpoint. Not for the loop. */
+  void verify(Path checkpoint) throws IOException {
+    // The check may use what closing the machine frees.
+    synchronized (writing) {
+      if (isStopping()) {
+        throw new InterruptedIOException("the group stops");
+      }
+      try {
+        machine.verifyCheckpoint(checkpoint);
+      } catch (Error e) {
+        health.fail("the state machine could not verify a checkpoint", e);
+        throw new IOException(e);
+      }
+    }
   }
 
   /** Has the machine drop what it has not committed; returns the index that it has then. */
@@ -194,15 +235,29 @@ public final class DurableMachine {
       requireWithinLog(interrupted.last(), lastIndex);
       // A half-replaced database may not open, and nothing in it is needed.
       FileTrees.delete(files.data());
+    } else {
+      installer.deleteLeftover();
     }
     FileTrees.delete(files.checkpoints());
     FileTrees.create(files.data());
-    long index = machine.open(binding);
-    requireWithinLog(index, lastIndex);
-    binding.bind(index);
-    onReplaced(index);
-    for (long pending : interrupted) {
-      finishInstall(pending);
+    try {
+      long index = machine.open(binding);
+      requireWithinLog(index, lastIndex);
+      binding.bind(index);
+      onReplaced(index);
+      if (!interrupted.isEmpty()) {
+        finishInstall(interrupted.last());
+      }
+    } catch (IOException | RuntimeException e) {
+      // Without the identity file nothing proves that the files are this log's to replace.
+      if (isImport || !binding.isRecorded() || !maybeDiscard(e)) {
+        throw e;
+      }
+    }
+    if (isImport) {
+      installer.forgetDiscard();
+    } else {
+      installer.restoreDiscard();
     }
     if (isImport) {
       // They are another cluster's states, at indexes that this one will use as well.
@@ -297,24 +352,66 @@ public final class DurableMachine {
             + " needs an empty log directory and bootstrapFromState(...) instead";
   }
 
-  /** Whether the checkpoint at this index has been received and not been installed. */
-  public boolean isReceived(long index) {
-    return Files.isDirectory(files.of(Stage.READY, index));
+  /** Whether an intact checkpoint at this index has been received and not been installed. */
+  public boolean isReceived(long index) throws IOException {
+    if (!Files.isDirectory(files.of(Stage.READY, index))) {
+      return false;
+    }
+    try {
+      // An earlier release may have received it.
+      verify(files.of(Stage.READY, index));
+      return true;
+    } catch (IOException | RuntimeException e) {
+      if (Failures.corruption(e) == null) {
+        throw e;
+      }
+      LOG.warn("group {}: the received checkpoint at index {} is corrupt", health.id(), index, e);
+      files.deleteReceivedUpTo(index);
+      return false;
+    }
   }
 
-  /** Replaces the state by the received checkpoint at this index. */
+  /** Replaces the state by the received checkpoint at this index. May be repeated. */
   public void install(long index) throws IOException {
-    // From here on a crash leaves the database in any state, and open() installs again.
-    FileTrees.rename(files.of(Stage.READY, index), files.of(Stage.INSTALLING, index));
-    finishInstall(index);
+    try {
+      if (!installer.isUnfinished()) {
+        prepareReplacement();
+      }
+      installer.begin(index);
+      finishInstall(index);
+    } catch (IOException | RuntimeException e) {
+      installFailure = e;
+      throw e;
+    }
+  }
+
+  /** Whether {@link #install} has thrown this, as opposed to the snapshot store. */
+  public boolean isInstallFailure(Throwable failure) {
+    return failure.equals(installFailure);
+  }
+
+  private void prepareReplacement() throws IOException {
+    releaseCheckpoints();
+    boolean isSound = !fence.isCorrupt();
+    if (isSound && isInBatch) {
+      try {
+        // Or the machine would commit the rest of that batch into the new database.
+        reopen();
+      } catch (IOException | RuntimeException e) {
+        if (Failures.corruption(e) == null) {
+          throw e;
+        }
+        isSound = false;
+      }
+    }
+    if (stored > 0 || !isSound) {
+      installer.saveOld(isSound);
+    }
   }
 
   private void finishInstall(long index) throws IOException {
     releaseCheckpoints();
-    machine.install(files.of(Stage.INSTALLING, index), index);
-    FileTrees.delete(files.of(Stage.INSTALLED, index));
-    // Durable before the next batch, or a restart would take the database back to this index.
-    FileTrees.rename(files.of(Stage.INSTALLING, index), files.of(Stage.INSTALLED, index));
+    installer.finish(index);
     onReplaced(index);
     freeReceivedUpTo(index);
   }
@@ -322,7 +419,11 @@ public final class DurableMachine {
   /** Replaces the state by a snapshot that an in-memory state machine wrote. */
   public void importSnapshot(InputStream in, long index) throws IOException {
     releaseCheckpoints();
+    if (fence.reason() != null) {
+      prepareReplacement();
+    }
     machine.importSnapshot(in, index);
+    installer.onReplaced();
     onReplaced(index);
   }
 
@@ -382,12 +483,14 @@ public final class DurableMachine {
   private void beginFlush(CompletableFuture<Flushed> result) {
     long index = applied;
     long needed = stored;
+    long generation = generation();
     try {
       requireSound();
       Objects.requireNonNull(machine.flush(), "flush() returned null")
           .whenComplete(
               (durable, failure) -> {
                 if (failure != null) {
+                  maybeDiscard(failure, generation);
                   result.completeExceptionally(failure);
                 } else if (durable == null || durable < 0 || durable > given) {
                   // Its index cannot be trusted, and entries that it lacks would be deleted.
@@ -399,6 +502,7 @@ public final class DurableMachine {
                 }
               });
     } catch (Exception e) {
+      maybeDiscard(e);
       result.completeExceptionally(e);
     } catch (Error e) {
       health.fail("the state machine could not flush at index " + index, e);
@@ -446,6 +550,7 @@ public final class DurableMachine {
       listener.onBegun(applied);
       context.snapshotsOf(health.id()).add(Task.of(() -> writeCheckpoint(directory, listener)));
     } catch (Exception e) {
+      maybeDiscard(e);
       discard(directory);
       listener.onFailed(e);
     } catch (Error e) {
@@ -454,6 +559,7 @@ public final class DurableMachine {
   }
 
   private void writeCheckpoint(Path directory, CheckpointListener listener) {
+    long generation = generation();
     try {
       synchronized (writing) {
         if (isStopping()) {
@@ -474,6 +580,7 @@ public final class DurableMachine {
         throw new IOException("checkpoint() did not create " + directory);
       }
     } catch (Exception e) {
+      maybeDiscard(e, generation);
       discard(directory);
       listener.onFailed(e);
       return;

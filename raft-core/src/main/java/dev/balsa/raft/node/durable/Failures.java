@@ -3,6 +3,7 @@ package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.TransientStorageException;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,13 @@ public final class Failures {
   /** Null if the failure is no corruption. */
   public static @Nullable CorruptDataException corruption(@Nullable Throwable failure) {
     return find(failure, CorruptDataException.class);
+  }
+
+  /** Describes a corruption in one line. */
+  static String describe(Throwable failure) {
+    Throwable found = Objects.requireNonNullElse(corruption(failure), failure);
+    return "the database is corrupt (%s)"
+        .formatted(MachineDirectory.printable(String.valueOf(found.getMessage())));
   }
 
   /** Whether the cause can pass. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
@@ -46,6 +47,7 @@ public final class MachineDirectory {
 
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final String IDENTITY = "identity";
+  private static final String KEPT = "kept-";
 
   private final Path path;
 
@@ -178,14 +180,43 @@ public final class MachineDirectory {
     return path.resolve("checkpoints");
   }
 
+  /** The database as it was before the installation that is running. */
+  Path previous() {
+    return path.resolve("previous");
+  }
+
+  /** Exists while the database waits to be replaced. */
+  Path discarded() {
+    return path.resolve("discarded");
+  }
+
+  /** A database that was discarded and has been replaced. */
+  Path kept(long number) {
+    return path.resolve(KEPT + number);
+  }
+
+  NavigableSet<Long> keptNumbers() throws IOException {
+    return numbersAfter(KEPT);
+  }
+
+  /** Has the next start of this stopped group replace its database. */
+  public static void markDiscarded(HostContext context, long group, StateFence.Reason reason)
+      throws IOException {
+    new OldDatabase(of(context, group)).mark(reason);
+  }
+
   Path of(Stage stage, long index) {
     return path.resolve(stage.prefix + index);
   }
 
   /** The indexes of the checkpoints in this stage, ascending. */
   NavigableSet<Long> indexes(Stage stage) throws IOException {
+    return numbersAfter(stage.prefix);
+  }
+
+  private NavigableSet<Long> numbersAfter(String prefix) throws IOException {
     TreeSet<Long> found = new TreeSet<>();
-    Pattern pattern = Pattern.compile(stage.prefix + "(\\d{1,19})");
+    Pattern pattern = Pattern.compile(prefix + "(\\d{1,19})");
     for (Path entry : FileTrees.list(path)) {
       Matcher name = pattern.matcher(String.valueOf(entry.getFileName()));
       if (name.matches()) {
@@ -228,10 +259,15 @@ public final class MachineDirectory {
   }
 
   void writeIdentity(String identity) throws IOException {
-    Path unfinished = path.resolve("identity.new");
-    Files.writeString(unfinished, identity + "\n");
+    write(path.resolve(IDENTITY), identity);
+  }
+
+  /** Replaces a file by one line, atomically and durably. */
+  static void write(Path file, String line) throws IOException {
+    Path unfinished = file.resolveSibling(file.getFileName() + ".new");
+    Files.write(unfinished, (line + "\n").getBytes(StandardCharsets.UTF_8));
     DataFiles.sync(unfinished);
-    FileTrees.rename(unfinished, path.resolve(IDENTITY));
+    FileTrees.rename(unfinished, file);
   }
 
   @Override

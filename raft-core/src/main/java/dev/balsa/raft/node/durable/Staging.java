@@ -263,8 +263,13 @@ final class Staging implements TransferSpace.Claim {
     return new RangeSink(range);
   }
 
+  /** Checks a complete checkpoint. */
+  interface Verifier {
+    void verify(Path checkpoint) throws IOException;
+  }
+
   /** Gives the files their names, and makes the checkpoint ready to be installed, durably. */
-  void assemble() throws IOException {
+  void assemble(Verifier verifier) throws IOException {
     requireRunning();
     Map<String, Path> placed = new HashMap<>();
     Set<Path> parents = new TreeSet<>();
@@ -288,7 +293,21 @@ final class Staging implements TransferSpace.Claim {
       DataFiles.syncDirectory(parent);
     }
     Path ready = machine.of(Stage.READY, manifest.snapshot().index());
-    if (!Files.exists(ready)) {
+    boolean wasReady = Files.exists(ready);
+    try {
+      verifier.verify(wasReady ? ready : tree());
+    } catch (IOException | RuntimeException e) {
+      if (Failures.corruption(e) != null) {
+        // The next transfer must not reuse any of it.
+        FileTrees.delete(directory);
+        if (wasReady) {
+          FileTrees.rename(ready, directory);
+          FileTrees.delete(directory);
+        }
+      }
+      throw e;
+    }
+    if (!wasReady) {
       FileTrees.rename(tree(), ready);
     }
     FileTrees.delete(directory);

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.loop.GroupLoop;
+import dev.balsa.raft.node.loop.StateReplacement;
+import dev.balsa.raft.node.repair.StateRepair;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.storage.LogWorker;
 import dev.balsa.raft.spi.GroupChange;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,6 +47,33 @@ final class GroupRemover {
 
   void stop(Operation<@Nullable Void> operation) {
     stop(operation, true, () -> operation.succeed(null));
+  }
+
+  /** Stops a group that has failed, and has its next start replace the state. */
+  void discardState(Operation<@Nullable Void> operation, GroupLoop<?> failed) {
+    long id = operation.group;
+    if (!failed.equals(running.find(id))) {
+      throw Operation.stopped();
+    }
+    Refusal obstacle = StateReplacement.obstacleAfterFailure(context, failed.status());
+    if (obstacle != null) {
+      throw new RefusedException(obstacle);
+    }
+    Operation.Step lookUp =
+        () -> {
+          EntryId snapshot = Objects.requireNonNull(context.storage.recover(id)).snapshot().id();
+          operation.on(
+              context.snapshotsOf(id),
+              () -> {
+                if (failed.checkpoints() == null) {
+                  StateRepair.setAside(context, id, snapshot);
+                } else {
+                  MachineDirectory.markDiscarded(context, id, StateReplacement.REQUESTED);
+                }
+                operation.succeed(null);
+              });
+        };
+    stop(operation, false, () -> log.changes().between(operation.guard(lookUp)));
   }
 
   private void stop(Operation<?> operation, boolean transfers, Operation.Step next) {

@@ -190,6 +190,12 @@ public final class Host {
         });
   }
 
+  /** Stops a group that has failed, and has its next start replace the state. */
+  public CompletableFuture<@Nullable Void> discardState(GroupLoop<?> failed) {
+    return operations.<@Nullable Void>submit(
+        failed.id(), operation -> remover.discardState(operation, failed));
+  }
+
   public CompletableFuture<@Nullable Void> delete(long id, boolean force) {
     return operations.<@Nullable Void>submit(id, operation -> remover.delete(operation, force));
   }

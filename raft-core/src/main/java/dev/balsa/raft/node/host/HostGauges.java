@@ -32,6 +32,9 @@ final class HostGauges {
     meters.groupsAwaitingAdmission.readFrom(
         running(groups, group -> !group.isRemoved() && !group.membership().contains(self)));
     meters.groupsRestoring.readFrom(running(groups, group -> group.health().isRestoring()));
+    meters.groupsCorrupt.readFrom(
+        () ->
+            groups.all().stream().filter(group -> group.health().stateFence().isCorrupt()).count());
     meters.groupsFailingSnapshots.readFrom(
         running(groups, group -> group.status().snapshotFailures() > 0));
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));

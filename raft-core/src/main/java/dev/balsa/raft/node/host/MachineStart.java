@@ -16,9 +16,11 @@ import dev.balsa.raft.node.apply.ApplyWorker;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.durable.Marker;
+import dev.balsa.raft.node.repair.StateRepair;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.snapshot.SnapshotCheck;
 import dev.balsa.raft.node.snapshot.SnapshotOutput;
@@ -169,6 +171,16 @@ final class MachineStart<R> {
       applier.resumeAt(-1);
       return snapshot.index();
     }
+    if (opened == null
+        && !context.options.repair()
+        && context.storage.snapshots().isSetAside(health.id(), snapshot)) {
+      health.stateFence().discard(new StateFence.Reason(false, "the snapshot was set aside"));
+    }
+    if (isDiscarded()) {
+      // No read may find its index reached.
+      applier.resumeAt(-1);
+      return snapshot.index();
+    }
     long stored = opened == null ? 0 : opened.storedIndex();
     if (context.options.repair() && stored < snapshot.index()) {
       // Verified first: a machine that has restored half a snapshot cannot replay the log.
@@ -187,18 +199,34 @@ final class MachineStart<R> {
       Marker marker = applier.markerOf(snapshot);
       if (marker == null || opened.storedIndex() < marker.machineIndex()) {
         isLost = marker != null && !opened.isReceived(snapshot.index());
-        if (isLost) {
+        if (isLost || !maybeRestore(opened, snapshot)) {
           // No read may find its index reached.
           applier.resumeAt(-1);
           return snapshot.index();
         }
-        applier.restoreFrom(snapshot);
       }
     }
     long applied = Math.max(opened.storedIndex(), snapshot.index());
     applier.resumeAt(applied);
     opened.freeReceivedUpTo(applied);
     return applied;
+  }
+
+  private boolean isDiscarded() {
+    return health.stateFence().reason() != null;
+  }
+
+  /** Returns false if a received checkpoint turns out to be corrupt when it is opened. */
+  private boolean maybeRestore(DurableMachine opened, EntryId snapshot) throws IOException {
+    try {
+      applier.restoreFrom(snapshot);
+      return true;
+    } catch (IOException | RuntimeException e) {
+      if (opened.isInstallFailure(e) && opened.maybeDiscard(e)) {
+        return false;
+      }
+      throw e;
+    }
   }
 
   private void recoverWithoutSnapshot(RecoveredLog log, long stored, String problem)
@@ -265,6 +293,13 @@ final class MachineStart<R> {
   /** Has the core fetch a checkpoint in place of a database that is lost or too old. */
   void maybeRequestState(RawNode raw) throws IOException {
     if (isAhead) {
+      raw.onStateLost();
+    }
+    StateFence.Reason discarded = health.stateFence().reason();
+    if (discarded != null) {
+      if (context.directory.isSoleVoter(raw.status())) {
+        throw StateRepair.unrepairable(discarded, durable);
+      }
       raw.onStateLost();
     }
     if (snapshotProblem != null) {

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.node.check.StateChecks;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.node.control.SettingsRecorder;
-import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
@@ -16,6 +12,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.apply.ParkedReads;
+import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
@@ -23,6 +20,8 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.control.SettingsRecorder;
+import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.node.control.TimeStamper;
 import dev.balsa.raft.node.control.VersionSnapshot;
 import dev.balsa.raft.node.durable.CheckpointServer;
@@ -44,6 +43,7 @@ import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.reconfig.WaitReport;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.node.request.Read;
+import dev.balsa.raft.node.request.ReplaceAsk;
 import dev.balsa.raft.node.request.Request;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.Signal;
@@ -54,6 +54,7 @@ import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
+import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -83,6 +84,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupClients<R> clients;
   private final GroupSnapshots snapshots;
   private final GroupRepair repair;
+  private final StateReplacement stateReplacement;
   private final ReadyWork<R> work;
   private final SelfRemoval self;
   private final GroupStatus status;
@@ -151,9 +153,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
     MemberQueries queries = new MemberQueries(context, core);
-    MachineControl.Settings settings = control == null ? null : control.settingsControl().orElse(null);
+    MachineControl.Settings settings =
+        control == null ? null : control.settingsControl().orElse(null);
     ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
-    SettingsRecorder.Hooks hooks = new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
+    SettingsRecorder.Hooks hooks =
+        new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
+    this.stateReplacement =
+        new StateReplacement(context, this, core, queries, snapshots, repair.state());
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
@@ -173,10 +179,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             snapshots,
             polls,
             queries,
+            stateReplacement,
             checks,
             sleep,
             shapes,
-            settings == null ? null : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),
+            settings == null
+                ? null
+                : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),
             control == null || !control.usesTime()
                 ? null
                 : new TimeStamper(
@@ -204,6 +213,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.access = new GroupAccess(status::last, context.options.checkQuorum());
     this.gates = new GroupGates(context, gate.share());
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
+    health.stateFence().onDiscarded(() -> post(this::onFinding));
     applier.reportTo(this, work::onApplied);
   }
 
@@ -387,7 +397,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       firstElection.bypass();
       sleep.onActivity();
     }
-    clients.onRequest(request);
+    if (request instanceof ReplaceAsk ask) {
+      stateReplacement.onAsk(ask);
+    } else {
+      clients.onRequest(request);
+    }
   }
 
   void onMessage(PeerMessage taken) {
@@ -424,7 +438,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     }
   }
 
-  /** The directory has turned out to be out of date. */
+  /** The directory has turned out to be out of date, or the state has been discarded. */
   void onFinding() {
     sleep.onActivity();
     touch();

@@ -30,6 +30,7 @@ import org.jspecify.annotations.NullMarked;
 public final class GroupRepair implements GroupPart {
   private final EntryRepair entries;
   private final SnapshotRepair snapshot;
+  private final StateRepair state;
   private final EntryServer server;
   private final FirstLeaderCheck firstLeader;
 
@@ -45,6 +46,7 @@ public final class GroupRepair implements GroupPart {
     this.firstLeader = new FirstLeaderCheck(context, group, core, reports);
     this.entries = new EntryRepair(context, group, core, snapshots, log);
     this.snapshot = new SnapshotRepair(context, group, core, snapshots);
+    this.state = new StateRepair(context, group, core, snapshots, snapshot);
     install.onCorrupt(snapshot::onDiscarded);
     this.server = new EntryServer(context, group, core, snapshots, entries::refresh);
   }
@@ -63,6 +65,10 @@ public final class GroupRepair implements GroupPart {
     }
   }
 
+  public StateRepair state() {
+    return state;
+  }
+
   /** Whether nothing is being repaired, so that the group may sleep. */
   public boolean isIdle() {
     return dueTick() == Long.MAX_VALUE;
@@ -70,12 +76,13 @@ public final class GroupRepair implements GroupPart {
 
   @Override
   public long dueTick() {
-    return Math.min(entries.dueTick(), snapshot.dueTick());
+    return Math.min(state.dueTick(), Math.min(entries.dueTick(), snapshot.dueTick()));
   }
 
   @Override
   public void onTick(long now) {
     entries.onTick(now);
+    state.onTick();
     snapshot.onTick(now);
   }
 

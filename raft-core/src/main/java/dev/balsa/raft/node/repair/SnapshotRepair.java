@@ -18,6 +18,7 @@ import dev.balsa.raft.node.snapshot.SnapshotCheck;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
@@ -47,6 +48,9 @@ final class SnapshotRepair {
 
   private boolean isStateLost;
   private boolean isChecking;
+
+  /** Why the state was discarded; null if it was not. */
+  private @Nullable String discarded;
 
   /** A check of the contents was requested during another check. */
   private boolean isRecheckDue;
@@ -131,6 +135,15 @@ final class SnapshotRepair {
     }
   }
 
+  /** The state was discarded for this reason, and the core fetches the leader's. */
+  void onStateLost(String reason) {
+    isStateLost = true;
+    discarded = reason;
+    asked.clear();
+    patience.restart();
+    reportLost(core.status());
+  }
+
   void onTick(long now) {
     if (now < patience.dueTick()) {
       return;
@@ -149,6 +162,7 @@ final class SnapshotRepair {
       patience.stop();
       isStateLost = false;
       problem = null;
+      discarded = null;
       context.repairs.finish(
           group.id(),
           Kind.SNAPSHOT,
@@ -161,14 +175,22 @@ final class SnapshotRepair {
     if (status.leader() != 0 && status.leader() != status.self().id()) {
       asked.add(status.leader());
     }
-    String lost = "the state up to index " + status.snapshotIndex() + " is lost; ";
+    String lost =
+        Objects.requireNonNullElse(
+                discarded, "the state up to index " + status.snapshotIndex() + " is lost")
+            + "; ";
+    String remedy =
+        discarded == null
+            ? ""
+            : ". If no member has it: " + StateRepair.remedy(snapshots.durable());
     if (!patience.isBlocked()) {
       report(Phase.REPAIRING, lost + "fetching a snapshot from the leader");
     } else if (asked.isEmpty()) {
-      report(Phase.BLOCKED, lost + "no member that has it has become leader");
+      report(Phase.BLOCKED, lost + "no member that has it has become leader" + remedy);
     } else {
       report(
-          Phase.BLOCKED, lost + "no snapshot has come from leaders " + RepairText.members(asked));
+          Phase.BLOCKED,
+          lost + "no snapshot has come from leaders " + RepairText.members(asked) + remedy);
     }
   }
 

@@ -75,6 +75,7 @@ public final class GroupSnapshots implements GroupPart {
   private boolean isFull;
 
   private boolean isTaking;
+  private boolean isHeld;
 
   private int failures;
 
@@ -153,8 +154,38 @@ public final class GroupSnapshots implements GroupPart {
     this.fetcher = fetcher;
   }
 
-  boolean isTaking() {
-    return isTaking;
+  /** Whether a fetch has to wait. */
+  boolean isStoreBusy() {
+    return isTaking || isHeld;
+  }
+
+  /** Is notified of a peer's checkpoint that was found corrupt. */
+  public interface Rejections {
+    void onRejected(long sender, long index);
+  }
+
+  public void onRejection(Rejections listener) {
+    fetcher.onRejection(listener);
+  }
+
+  /** Lets no fetch begin until {@link #resumeFetches}. */
+  public void holdFetches() {
+    isHeld = true;
+  }
+
+  public void resumeFetches() {
+    isHeld = false;
+    goOn();
+  }
+
+  /** Whether a restart would begin with the snapshot that the core names. */
+  public boolean isRecorded() {
+    return !cleaner.isRecording();
+  }
+
+  /** Null if the state is in memory. */
+  public DurableMachine durable() {
+    return durable;
   }
 
   /** How many snapshots in a row could not be written. */
@@ -285,7 +316,7 @@ public final class GroupSnapshots implements GroupPart {
    * the log would begin with that, and the damage outlive a restart.
    */
   private boolean maybeRefuse() {
-    if (!core.isRestoring()) {
+    if (!core.isRestoring() && !group.health().stateFence().isRaised()) {
       return false;
     }
     Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());

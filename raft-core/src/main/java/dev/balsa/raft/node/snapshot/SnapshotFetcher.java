@@ -7,6 +7,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.CheckpointFetch;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.sched.Backoff;
@@ -30,6 +31,9 @@ import org.slf4j.LoggerFactory;
 final class SnapshotFetcher {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
+  /** The longest pause after a corrupt checkpoint, in election timeouts. */
+  private static final int MAX_REJECTION_PAUSE = 256;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -44,6 +48,14 @@ final class SnapshotFetcher {
   private @Nullable CheckpointFetch checkpoint;
 
   private boolean isFetching;
+
+  /** After a corrupt checkpoint. The next one costs a whole transfer, and may be the same. */
+  private long rejectionPause;
+
+  private long rejectedFrom;
+  private long rejectedUntil;
+  private long lastSender;
+  private GroupSnapshots.Rejections rejections = (sender, index) -> {};
 
   /** How many fetches have failed in a row, and the index of the last of them. */
   private int failures;
@@ -121,6 +133,11 @@ final class SnapshotFetcher {
     if (wanted == null || isTaking.getAsBoolean() || isFetching || failed != null) {
       return;
     }
+    if (isPausingForRejection()) {
+      group.touch();
+      return;
+    }
+    lastSender = wanted.from().id();
     SnapshotFetch fetch = wanted;
     wanted = null;
     isFetching = true;
@@ -171,7 +188,35 @@ final class SnapshotFetcher {
     }
   }
 
+  private boolean isPausingForRejection() {
+    return wanted != null && wanted.from().id() == rejectedFrom && group.ticks() < rejectedUntil;
+  }
+
+  void onRejection(GroupSnapshots.Rejections listener) {
+    rejections = listener;
+  }
+
+  /** The checkpoint that was fetched last is corrupt. */
+  void onRejected(long index) {
+    long timeout = context.options.electionTicks();
+    rejectionPause =
+        lastSender == rejectedFrom && rejectionPause > 0
+            ? Math.min(2 * rejectionPause, MAX_REJECTION_PAUSE * timeout)
+            : timeout;
+    rejectedFrom = lastSender;
+    rejectedUntil = group.ticks() + rejectionPause;
+    rejections.onRejected(lastSender, index);
+  }
+
+  void onRestored() {
+    rejectionPause = 0;
+  }
+
   private String reason() {
+    StateFence.Reason discarded = group.health().stateFence().reason();
+    if (discarded != null) {
+      return discarded.description();
+    }
     if (core.isRestoring()) {
       String lost = context.options.repair() ? ", or the snapshot is lost" : "";
       return "restoreFromLeader() called" + (durable == null ? lost : ", or the database is lost");
@@ -191,6 +236,17 @@ final class SnapshotFetcher {
       @Override
       public void onFailed(Throwable cause) {
         onFetchFailed(fetch, cause);
+      }
+
+      @Override
+      public void onCorrupt(long index, Throwable cause) {
+        onRejected(index);
+        onFetchFailed(
+            fetch,
+            new IOException(
+                "its checkpoint is corrupt, so this member keeps its own database; if that member stays leader, transfer leadership and repair its database: "
+                    + cause.getMessage(),
+                cause));
       }
     };
   }
@@ -250,10 +306,17 @@ final class SnapshotFetcher {
     if (checkpoint != null) {
       return checkpoint.dueTick();
     }
-    return failed == null ? Long.MAX_VALUE : pause.until();
+    if (failed != null) {
+      return pause.until();
+    }
+    return wanted != null && rejectedUntil > 0 ? rejectedUntil : Long.MAX_VALUE;
   }
 
   void onTick(long now) {
+    if (rejectedUntil > 0 && now >= rejectedUntil) {
+      rejectedUntil = 0;
+      maybeFetch();
+    }
     if (checkpoint != null) {
       checkpoint.onTick(now);
     }

@@ -12,6 +12,9 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.CheckpointServer;
+import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.durable.Failures;
+import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.SnapshotStore;
@@ -19,6 +22,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,11 +37,20 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotInstall implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
+  /** The longest pause before an installation is repeated, in election timeouts. */
+  private static final int MAX_RETRY_PAUSE = 10;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupApplier<?> applier;
   private final GroupSnapshots snapshots;
   private final SnapshotFetcher fetcher;
+  private final Backoff retryPause;
+
+  /** The last snapshot that the core has accepted, until it is restored. */
+  private @Nullable SnapshotMetadata latest;
+
+  private long retryAt = NEVER;
 
   /** Restored, and not yet reported to the listener; oldest first. */
   private final ArrayDeque<SnapshotMetadata> restored = new ArrayDeque<>(0);
@@ -54,9 +67,14 @@ public final class SnapshotInstall implements GroupPart {
     this.group = group;
     this.applier = applier;
     this.snapshots = snapshots;
+    this.retryPause =
+        new Backoff(
+            (int)
+                Math.min(
+                    Integer.MAX_VALUE, (long) MAX_RETRY_PAUSE * context.options.electionTicks()));
     this.fetcher =
         new SnapshotFetcher(
-            context, group, core, applier.durable(), snapshots::isTaking, snapshots::goOn);
+            context, group, core, applier.durable(), snapshots::isStoreBusy, snapshots::goOn);
     snapshots.shareStoreWith(fetcher);
   }
 
@@ -72,12 +90,15 @@ public final class SnapshotInstall implements GroupPart {
 
   @Override
   public long dueTick() {
-    return fetcher.dueTick();
+    return Math.min(retryAt, fetcher.dueTick());
   }
 
   @Override
   public void onTick(long now) {
     fetcher.onTick(now);
+    if (now >= retryAt && latest != null) {
+      load(latest);
+    }
   }
 
   /** The core has accepted this fetched snapshot. */
@@ -88,6 +109,12 @@ public final class SnapshotInstall implements GroupPart {
       checkpoints.onRestoring();
     }
     snapshots.onRestoring(snapshot);
+    latest = snapshot;
+    load(snapshot);
+  }
+
+  private void load(SnapshotMetadata snapshot) {
+    retryAt = NEVER;
     group
         .applies()
         .add(
@@ -95,7 +122,10 @@ public final class SnapshotInstall implements GroupPart {
               @Override
               public void run() {
                 if (verify(snapshot.id())) {
-                  applier.restore(snapshot, bytes -> onRestored(snapshot, bytes), failure -> false);
+                  applier.restore(
+                      snapshot,
+                      bytes -> onRestored(snapshot, bytes),
+                      failure -> recovers(snapshot, failure));
                 }
               }
 
@@ -129,7 +159,48 @@ public final class SnapshotInstall implements GroupPart {
     }
   }
 
+  /** Returns whether the group goes on after this failed restore. Called by a worker. */
+  private boolean recovers(SnapshotMetadata snapshot, Throwable failure) {
+    DurableMachine durable = applier.durable();
+    if (durable == null || !durable.isInstallFailure(failure)) {
+      return false;
+    }
+    if (durable.maybeDiscard(failure)) {
+      group.post(
+          () -> {
+            fetcher.onRejected(snapshot.index());
+            onCorrupt.accept(snapshot.index(), "the leader's checkpoint did not open");
+          });
+      return true;
+    }
+    if (!Failures.isTransient(failure)) {
+      return false;
+    }
+    group.health().stateFence().raise();
+    group.post(() -> retryLater(snapshot, failure));
+    return true;
+  }
+
+  private void retryLater(SnapshotMetadata snapshot, Throwable failure) {
+    if (snapshot.equals(latest)) {
+      LOG.warn(
+          "group {}: cannot install the checkpoint at index {}, and will try again: {}",
+          group.id(),
+          snapshot.index(),
+          failure.toString());
+      retryPause.begin(group.ticks());
+      retryAt = retryPause.until() + context.options.electionTicks();
+      group.touch();
+    }
+  }
+
   private void onRestored(SnapshotMetadata snapshot, long bytes) {
+    if (snapshot.equals(latest)) {
+      latest = null;
+      retryAt = NEVER;
+    }
+    retryPause.end();
+    fetcher.onRestored();
     snapshots.onRestored(bytes);
     restored.add(snapshot);
     if (LOG.isInfoEnabled()) {

@@ -143,7 +143,7 @@ class GroupApplierTest {
     }
     List<Long> sizes = new ArrayList<>();
     applier.reportTo(loop(), index -> {});
-    applier.restore(snapshot, sizes::add);
+    applier.restore(snapshot, sizes::add, failure -> false);
     assertThat(sizes).containsExactly(1L);
     assertThat(machine.commands()).containsExactly("a");
     assertThat(read).isCompletedWithValue("3 of 3");

@@ -12,10 +12,12 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.SleepingCluster;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -107,6 +109,21 @@ final class DurableCluster {
 
     long compact() {
       return await(node.takeSnapshot());
+    }
+
+    long gauge(String name) {
+      return SleepingCluster.gauge(host, name);
+    }
+
+    /** The commands in the segments of this subdirectory. */
+    List<String> commandsIn(String name) throws IOException {
+      List<String> found = new ArrayList<>();
+      for (Path file : FileTrees.list(directory().resolve(name))) {
+        if (!file.endsWith("index")) {
+          found.addAll(Files.readAllLines(file));
+        }
+      }
+      return found;
     }
 
     List<String> files() throws IOException {

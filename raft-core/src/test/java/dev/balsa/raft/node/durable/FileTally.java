@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -21,6 +25,8 @@ import java.util.function.Supplier;
  * was not flushed is lost with the object.
  */
 public final class FileTally implements DurableStateMachine<Integer> {
+  static final String ROT = "rotten";
+
   public final List<String> commands = Collections.synchronizedList(new ArrayList<>());
   public final List<String> calls = Collections.synchronizedList(new ArrayList<>());
 
@@ -32,6 +38,15 @@ public final class FileTally implements DurableStateMachine<Integer> {
 
   boolean breaksInInstall;
   boolean migrates;
+
+  /** False for a release that does not verify checkpoints. */
+  boolean verifies = true;
+
+  /** What the method with this name throws at its next call. */
+  final Map<String, IOException> failures = new HashMap<>();
+
+  MachineContext context;
+  int verifications;
   Consumer<Path> afterCheckpoint = directory -> {};
   int applied;
 
@@ -43,9 +58,30 @@ public final class FileTally implements DurableStateMachine<Integer> {
   public long open(MachineContext context) throws IOException {
     calls.add("open");
     context.checkOwner(owner);
+    this.context = context;
     directory = context.directory();
+    maybeFail("open");
     load();
     return index;
+  }
+
+  private void maybeFail(String method) throws IOException {
+    IOException failure = failures.remove(method);
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  /** A segment that holds {@link #ROT} is corrupt. */
+  @Override
+  public void verifyCheckpoint(Path checkpoint) throws IOException {
+    verifications++;
+    maybeFail("verifyCheckpoint");
+    for (Path file : FileTrees.list(checkpoint)) {
+      if (verifies && Files.readString(file).contains(ROT)) {
+        throw new CorruptDataException(file.getFileName() + " has a bad page", null);
+      }
+    }
   }
 
   private void load() throws IOException {
@@ -66,6 +102,9 @@ public final class FileTally implements DurableStateMachine<Integer> {
     for (int i = 0; i < batch.size(); i++) {
       commands.add(new String(batch.command(i), StandardCharsets.UTF_8));
       batch.result(i, commands.size());
+      if (failures.containsKey("apply")) {
+        throw new UncheckedIOException(failures.remove("apply"));
+      }
     }
     applied += batch.size();
     index = batch.lastIndex();
@@ -87,6 +126,7 @@ public final class FileTally implements DurableStateMachine<Integer> {
       return flushResult.get();
     }
     try {
+      maybeFail("flush");
       save();
       return CompletableFuture.completedFuture(index);
     } catch (IOException e) {
@@ -97,6 +137,7 @@ public final class FileTally implements DurableStateMachine<Integer> {
   @Override
   public Checkpoint checkpoint(Path target) throws IOException {
     calls.add("checkpoint");
+    maybeFail("checkpoint");
     save();
     Files.createDirectory(target);
     copySegments(directory, target);
@@ -126,6 +167,7 @@ public final class FileTally implements DurableStateMachine<Integer> {
   public void install(Path checkpoint, long at) throws IOException {
     calls.add("install");
     clear();
+    maybeFail("install");
     if (breaksInInstall) {
       Files.writeString(directory.resolve("index"), "half written");
       throw new IOException("power failure");

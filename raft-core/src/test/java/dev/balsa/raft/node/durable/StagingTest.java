@@ -133,7 +133,7 @@ class StagingTest {
     try (SnapshotStore.Sink sink = staging.sink(staging.nextMissing(1))) {
       sink.write('x');
     }
-    staging.assemble();
+    staging.assemble(checkpoint -> {});
     try (Stream<Path> paths = Files.walk(root.resolve("group-1"))) {
       assertThat(paths.toList())
           .hasSize(6)
@@ -182,7 +182,7 @@ class StagingTest {
         out.commit();
       }
     }
-    staging.assemble();
+    staging.assemble(checkpoint -> {});
     Map<String, String> arrived = new TreeMap<>();
     for (Map.Entry<String, Path> file :
         FileTrees.files(root.resolve("group-1/ready-9")).entrySet()) {

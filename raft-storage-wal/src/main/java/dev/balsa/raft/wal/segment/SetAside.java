@@ -21,13 +21,18 @@ public final class SetAside {
     return name.endsWith(SUFFIX) || name.startsWith(LOST_PREFIX);
   }
 
+  /** Where this file is kept when it is set aside for the first time. */
+  public static Path firstName(Path path) {
+    return path.resolveSibling(path.getFileName() + SUFFIX);
+  }
+
   /** Renames a file, if it exists, to {@code NAME.corrupt}. The caller syncs the directory. */
   public static void file(FileSystem files, Path path, Findings findings) throws IOException {
     if (!files.exists(path)) {
       return;
     }
     String name = path.getFileName().toString();
-    Path target = path.resolveSibling(name + SUFFIX);
+    Path target = firstName(path);
     for (int n = 2; files.exists(target); n++) {
       target = path.resolveSibling(name + "." + n + SUFFIX);
     }

@@ -51,6 +51,12 @@ final class CorruptSnapshots {
     known.remove(path);
   }
 
+  /** Sets the file aside, corrupt or not. The caller syncs the directory. */
+  synchronized void setAside(Path path) throws IOException {
+    SetAside.file(config.fileSystem(), path, findings);
+    known.remove(path);
+  }
+
   /** Sets the file aside if it is corrupt. The caller syncs the directory. */
   synchronized boolean maybeSetAside(Path path) throws IOException {
     if (!known.contains(path)) {

@@ -370,6 +370,22 @@ public final class SnapshotFiles implements SnapshotStore {
     }
   }
 
+  @Override
+  public synchronized boolean setAsideIntact(long group, EntryId id) throws IOException {
+    requireOpen();
+    Path path = path(group, id, FINISHED);
+    verified.remove(path);
+    corrupt.setAside(path);
+    fileSystem.syncDirectory(directory);
+    return isSetAside(group, id);
+  }
+
+  @Override
+  public synchronized boolean isSetAside(long group, EntryId id) throws IOException {
+    Path path = path(group, id, FINISHED);
+    return !fileSystem.exists(path) && fileSystem.exists(SetAside.firstName(path));
+  }
+
   private SnapshotFileSource openFile(long group, EntryId id, boolean verifies) throws IOException {
     Path path = path(group, id, FINISHED);
     SnapshotFileSource source;

@@ -57,6 +57,16 @@ record ObservedSnapshotStore(
     return delegate.setAside(group, id);
   }
 
+  @Override
+  public boolean setAsideIntact(long group, EntryId id) throws IOException {
+    return delegate.setAsideIntact(group, id);
+  }
+
+  @Override
+  public boolean isSetAside(long group, EntryId id) throws IOException {
+    return delegate.isSetAside(group, id);
+  }
+
   private static final class CheckedSink extends Sink {
     private final Sink sink;
     private final Runnable check;
