@@ -235,8 +235,6 @@ public final class DurableMachine {
       requireWithinLog(interrupted.last(), lastIndex);
       // A half-replaced database may not open, and nothing in it is needed.
       FileTrees.delete(files.data());
-    } else {
-      installer.deleteLeftover();
     }
     FileTrees.delete(files.checkpoints());
     FileTrees.create(files.data());
@@ -247,6 +245,9 @@ public final class DurableMachine {
       onReplaced(index);
       if (!interrupted.isEmpty()) {
         finishInstall(interrupted.last());
+      } else if (index > 0) {
+        // Only now: if the database is empty or does not open, the saved one may be the only copy.
+        installer.deleteLeftover();
       }
     } catch (IOException | RuntimeException e) {
       // Without the identity file nothing proves that the files are this log's to replace.

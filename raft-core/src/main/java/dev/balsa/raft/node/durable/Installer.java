@@ -38,7 +38,7 @@ final class Installer {
     return !files.indexes(Stage.INSTALLING).isEmpty();
   }
 
-  /** Called at the start if no installation is unfinished. */
+  /** Called at the start, once a database with data has opened. */
   void deleteLeftover() throws IOException {
     old.delete();
   }

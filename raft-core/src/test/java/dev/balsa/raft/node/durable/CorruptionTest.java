@@ -259,6 +259,22 @@ class CorruptionTest {
   }
 
   @Test
+  void checkpointThatWasReceivedBeforeTheStartIsVerifiedThen() throws IOException {
+    Peer behind = cluster.leaveBehind(5);
+    FileTally first = new FileTally();
+    // The transfer needs the apply worker only for this member's own checkpoint.
+    first.afterCheckpoint = directory -> behind.held.add("apply");
+    behind.start(first);
+    cluster.tickUntil(() -> behind.node.status().snapshotIndex() >= cluster.expected.size());
+    behind.crash();
+    Path ready = behind.directory().resolve("ready-" + cluster.leader().node.status().snapshotIndex());
+    Files.writeString(ready.resolve("segment-1000000"), FileTally.ROT + "\n");
+    behind.start();
+    assertThat(behind.machine.calls).containsExactly("open");
+    cluster.awaitCaughtUp(behind);
+  }
+
+  @Test
   void checkpointThatDoesNotOpenIsFetchedAgainAndTheOldDatabaseKept() throws IOException {
     Peer behind = cluster.leaveBehind(5);
     List<String> old = behind.commandsIn("data");

@@ -465,6 +465,21 @@ class RepairTest {
   }
 
   @Test
+  void anIntactSnapshotCanBeSetAsideUntilAnotherIsStored() throws IOException {
+    RecordedLog log = log(32_768, 4);
+    log.snapshot(1, 100);
+    SnapshotMetadata snapshot = log.groups.get(1L).snapshot;
+    assertThat(log.wal.snapshots().isSetAside(1, snapshot.id())).isFalse();
+    assertThat(log.wal.snapshots().setAsideIntact(1, snapshot.id())).isTrue();
+    log.restart();
+    assertThat(log.wal.snapshots().isSetAside(1, snapshot.id())).isTrue();
+    assertThat(log.wal.snapshots().open(1, snapshot.id())).isNull();
+    log.store(1, snapshot);
+    assertThat(log.wal.snapshots().isSetAside(1, snapshot.id())).isFalse();
+    assertThat(RecordedLog.files(log.disk(), ".corrupt")).hasSize(1);
+  }
+
+  @Test
   void theForecastSaysWhatARepairNeedsAndChangesNothing() throws IOException {
     RecordedLog log = log(32_768, 4);
     log.snapshot(1, 100);
