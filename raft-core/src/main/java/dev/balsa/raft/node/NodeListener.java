@@ -68,9 +68,18 @@ public interface NodeListener {
    */
   default void onRepair(RepairStatus repair) {}
 
-  /** One group has stopped by itself, for this reason; the others go on. Told once. */
+  /**
+   * One group has stopped by itself, for this reason; the others go on. Told once, and also for
+   * each entry at which it {@linkplain RaftNode#haltedEntry halts}.
+   */
   default void onGroupFailed(long group, Throwable cause) {}
 
-  /** The host stops by itself, for this reason. Told once. */
+  /** A halted group for which {@link #onGroupFailed} was called runs again. */
+  default void onGroupResumed(long group) {}
+
+  /**
+   * The host stops by itself, for this reason. Told once. Without the option {@code strict}, also
+   * when a node from {@link RaftNode#builder} halts.
+   */
   default void onFatal(Throwable cause) {}
 }

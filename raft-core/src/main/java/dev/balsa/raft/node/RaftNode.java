@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.node.context.Suspension;
+import java.util.concurrent.CompletionException;
+import java.util.Set;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -64,6 +67,11 @@ public final class RaftNode<R> implements AutoCloseable {
   /** Done a little after the group has ended: when those who wait for it are told. */
   private final CompletableFuture<Void> toldEnd;
 
+  /** The group's current alarm, and its relay to a thread that may block. Guarded by toldEnd. */
+  private CompletableFuture<Void> alarm;
+
+  private CompletableFuture<Void> toldAlarm;
+
   RaftNode(HostContext context, RaftHost host, GroupLoop<R> loop) {
     this(context, host, loop, null, loop.health().terminated());
   }
@@ -90,6 +98,11 @@ public final class RaftNode<R> implements AutoCloseable {
   /** A builder of a node with threads of its own. */
   public static <R> RaftNodeBuilder<R> builder() {
     return new RaftNodeBuilder<>();
+  }
+
+  /** The host is this node's alone. Called before it starts. */
+  void ownHost() {
+    context.state.isSingleNode = true;
   }
 
   /** The same node, on threads of its own. */
@@ -636,6 +649,58 @@ public final class RaftNode<R> implements AutoCloseable {
     return loop.health().stateFence().isCorrupt();
   }
 
+  /**
+   * The entry at which this replica is halted; normally empty. From feature level 3, a typed state
+   * machine that throws halts its replica at that entry. Its {@link #state} is then {@code FAILED}
+   * and calls are refused with {@code STOPPED}, but it still takes part in Raft. Restart it with
+   * corrected code, or call {@link #skipEntry}. Does not block.
+   */
+  public Optional<HaltedEntry> haltedEntry() {
+    Suspension.Halt halt = loop.isOut() ? null : loop.health().suspension().halt();
+    return Optional.ofNullable(halt).map(Suspension.Halt::entry);
+  }
+
+  /**
+   * Whether this replica is reopening its database after a {@link
+   * dev.balsa.raft.spi.TransientStorageException}, or replaying the log after that or after a skip.
+   * It is {@code RUNNING} meanwhile, and refuses proposals and reads with {@code RESTORING}.
+   */
+  public boolean isReopening() {
+    Suspension suspension = loop.health().suspension();
+    return suspension.isSuspended()
+        && suspension.halt() == null
+        && !loop.health().stateFence().isRaised()
+        && !loop.isOut();
+  }
+
+  /**
+   * Skips the entry at which this replica is {@linkplain #haltedEntry halted}, on all members and
+   * forever. Each member first promises durably never to apply it; then the decision is committed.
+   * The command has no effect, and its retries end with {@link OutcomeUnknownException}. Completes
+   * when the decision is committed, as a rule after this replica has got past the entry.
+   *
+   * <p>Refused with {@code INVALID_CHANGE}, naming the members, if one has applied the entry or
+   * does not answer within three election timeouts, or if those that promise are no quorum. Fails
+   * with {@link OutcomeUnknownException} if the decision is not seen to commit. Safe to repeat.
+   *
+   * @param index the index of {@link #haltedEntry}
+   * @param withoutMembers members whose promise is not needed; normally empty. <b>If one of them has
+   *     applied the entry, its state is replaced, and answers that it gave may be contradicted</b>
+   */
+  public CompletableFuture<Void> skipEntry(long index, Set<Long> withoutMembers) {
+    Set<Long> without = Set.copyOf(withoutMembers);
+    HostFuture<Void> future = newFuture();
+    if (loop.isOut() || loop.health().isClosing()) {
+      return refuse(future, new Refusal(Refusal.Reason.STOPPED, leader()));
+    }
+    if (loop.skips() == null) {
+      String why = "only a typed state machine can skip an entry";
+      return refuse(future, new Refusal(Refusal.Reason.INVALID_CHANGE, leader(), why));
+    }
+    loop.skips().skip(index, without, future);
+    return future;
+  }
+
   /** Whether the node takes part. */
   public NodeState state() {
     return loop.state();
@@ -652,12 +717,41 @@ public final class RaftNode<R> implements AutoCloseable {
    * cluster refuses). Other groups of its host may go on. A member that has been removed goes on as
    * well: {@link NodeListener#onRemoved} tells.
    *
+   * <p>Without the option {@code strict} it also fails when the replica {@linkplain #haltedEntry
+   * halts}, although the node keeps its log and its database open until it is stopped. If the
+   * replica runs again, a new call returns a new future.
+   *
    * <p>What hangs on it may block, close the node, or end the process. That of a node of a {@link
    * RaftHost} is completed by the apply worker, like all others; {@link HostThreads#relay} helps.
    */
   public CompletableFuture<Void> terminated() {
     CompletableFuture<Void> ended = loop.health().terminated();
-    return (ended.isDone() ? ended : toldEnd).copy();
+    CompletableFuture<Void> result = (ended.isDone() ? ended : toldEnd).copy();
+    if (!result.isDone() && loop.skips() != null) {
+      var unused =
+          toldAlarm()
+              .whenComplete(
+                  (none, cause) ->
+                      result.completeExceptionally(
+                          cause instanceof CompletionException
+                              ? cause
+                              : new CompletionException(cause)));
+    }
+    return result;
+  }
+
+  private CompletableFuture<Void> toldAlarm() {
+    CompletableFuture<Void> current = loop.health().alarm();
+    if (threads == null || current.isDone()) {
+      return current;
+    }
+    synchronized (toldEnd) {
+      if (!current.equals(alarm)) {
+        alarm = current;
+        toldAlarm = threads.relay(current);
+      }
+      return toldAlarm;
+    }
   }
 
   /**

@@ -206,6 +206,7 @@ public final class RaftNodeBuilder<R> {
           launch.unadded = null;
           RaftNode<R> node =
               host.add(group, stateMachine, hasState ? GroupStart.fromState(origin) : origin);
+          node.ownHost();
           return node.on(launch.run(host));
         });
   }

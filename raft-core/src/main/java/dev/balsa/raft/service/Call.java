@@ -137,6 +137,8 @@ final class Call<R, T extends @Nullable Object> {
     if (rejection == null) {
       cancelDeadline();
       result.complete(answer.apply(applied));
+    } else if (rejection.reason() == RejectedException.Reason.SKIPPED) {
+      fail(new OutcomeUnknownException(String.valueOf(rejection.getMessage())));
     } else if (rejection.isResult()) {
       // It is stored under the call's key or sequence number, so no earlier attempt was applied.
       maybeApplied = false;

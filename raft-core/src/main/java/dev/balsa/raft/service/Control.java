@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.CheckControl;
 import java.io.DataOutputStream;
 import java.io.DataInputStream;
@@ -101,10 +102,16 @@ final class Control implements MachineControl {
     store();
   }
 
-  void apply(Operation.Time entry) throws Exception {
+  /** Advances the time, and returns the machine's deadline. */
+  long applyWithoutTimer(Operation.Time entry) throws Exception {
     time = Math.max(time, Math.max(time + entry.elapsedMillis(), entry.floorMillis()));
     store();
-    if (machine instanceof Timed timed && nextDeadline() <= time) {
+    return nextDeadline();
+  }
+
+  void apply(Operation.Time entry) throws Exception {
+    long deadline = machine.skips.postpone(applyWithoutTimer(entry));
+    if (machine instanceof Timed timed && deadline <= time) {
       timed.onTime(Instant.ofEpochMilli(time));
     }
   }
@@ -142,7 +149,7 @@ final class Control implements MachineControl {
   /** Shows the host the state after a batch or a restore. */
   void publish() throws IOException {
     try {
-      publishedDeadline = nextDeadline();
+      publishedDeadline = machine.skips.postpone(nextDeadline());
     } catch (Exception e) {
       throw new IOException("nextDeadline threw " + e, e);
     }
@@ -183,6 +190,11 @@ final class Control implements MachineControl {
   @Override
   public Optional<CheckControl> checks() {
     return Optional.of(machine.checks);
+  }
+
+  @Override
+  public Optional<EntrySkipper> skipper() {
+    return Optional.of(machine.skips);
   }
 
   @Override

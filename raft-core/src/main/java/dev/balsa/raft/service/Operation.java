@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.CheckControl.Findings;
 import org.jspecify.annotations.Nullable;
 import dev.balsa.raft.service.shape.Shapes;
@@ -100,6 +101,14 @@ sealed interface Operation {
   /** Stores what a state check has found. Needs feature level 3. */
   record Found(Findings findings) implements Operation {}
 
+  /**
+   * The decision to skip an entry, or what the host applies in place of that {@code entry}. Only the
+   * decision is written to the log. Needs feature level 3.
+   */
+  record Skip(boolean isDecision, SkipId id, byte[] entry) implements Operation {
+    static final int KIND = 14;
+  }
+
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
@@ -159,6 +168,13 @@ sealed interface Operation {
           out.writeLong(member);
         }
       }
+    } else if (operation instanceof Skip skip) {
+      out.writeByte(Skip.KIND);
+      out.writeBoolean(skip.isDecision());
+      out.writeLong(skip.id().founding());
+      out.writeLong(skip.id().term());
+      out.writeLong(skip.id().index());
+      out.write(skip.entry());
     } else if (operation instanceof Version raise) {
       out.writeByte(11);
       out.writeInt(raise.version());
@@ -203,6 +219,9 @@ sealed interface Operation {
           in.readBoolean()
               ? new Found(new Findings(in.readLong(), in.readLong(), readLongs(in), readLongs(in)))
               : new Check(in.readLong());
+      case Skip.KIND ->
+          new Skip(
+              in.readBoolean(), new SkipId(in.readLong(), in.readLong(), in.readLong()), rest(in));
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

@@ -20,6 +20,9 @@ public final class RejectedException extends RaftException {
   /** A call that meets its key's expiry within this time counts as made after it. */
   private static final long UNDELAYED_MILLIS = 100;
 
+  /** The first byte of a stored rejection with the reason {@link Reason#SKIPPED}. */
+  static final int STORED_SKIPPED = 2;
+
   private static final int MAX_CODE_BYTES = 255;
   private static final int MAX_DETAIL_BYTES = 1024;
 
@@ -81,6 +84,11 @@ public final class RejectedException extends RaftException {
     return forApply(Reason.CONSTRAINT_VIOLATED, constraint, detail);
   }
 
+  static RejectedException skipped(long index) {
+    return new RejectedException(
+        Reason.SKIPPED, "skipped", "an operator has skipped the entry at index " + index, false);
+  }
+
   private static RejectedException forApply(Reason reason, String code, String detail) {
     return new RejectedException(
         reason, cut(code, MAX_CODE_BYTES), cut(detail, MAX_DETAIL_BYTES), true);
@@ -107,13 +115,22 @@ public final class RejectedException extends RaftException {
   }
 
   void writeResult(DataOutputStream out) throws IOException {
-    out.writeBoolean(reason == Reason.CONSTRAINT_VIOLATED);
+    if (reason == Reason.SKIPPED) {
+      out.writeByte(STORED_SKIPPED);
+    } else {
+      out.writeBoolean(reason == Reason.CONSTRAINT_VIOLATED);
+    }
     Encoding.writeString(code(), out);
     Encoding.writeString(detail, out);
   }
 
   static RejectedException readResult(DataInputStream in) throws IOException {
-    Reason reason = in.readBoolean() ? Reason.CONSTRAINT_VIOLATED : Reason.DECLINED;
+    Reason reason =
+        switch (in.readByte()) {
+          case 0 -> Reason.DECLINED;
+          case STORED_SKIPPED -> Reason.SKIPPED;
+          default -> Reason.CONSTRAINT_VIOLATED;
+        };
     return new RejectedException(reason, Encoding.readString(in), Encoding.readString(in), false);
   }
 
@@ -172,6 +189,11 @@ public final class RejectedException extends RaftException {
     /** The command violates a constraint of the database. A retry gets the same answer. */
     CONSTRAINT_VIOLATED,
     /** The state machine has rejected the command. A retry gets the same answer. */
-    DECLINED
+    DECLINED,
+    /**
+     * An operator has skipped the command. A {@link TypedClient} reports an unknown outcome instead,
+     * because a replica may have applied the command and shown its effect before it was lost.
+     */
+    SKIPPED
   }
 }

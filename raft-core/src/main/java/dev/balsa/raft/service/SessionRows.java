@@ -32,6 +32,7 @@ final class SessionRows {
   static final byte CONTROL = 5;
   static final byte SETTINGS = 6;
   static final byte FINDINGS = 7;
+  static final byte SKIPPED = 8;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};

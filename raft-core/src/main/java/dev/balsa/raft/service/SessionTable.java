@@ -121,6 +121,26 @@ final class SessionTable<R> {
     }
   }
 
+  /** Whether an operator has skipped a command with this one's key or sequence number. */
+  boolean wasSkipped(Operation.Command command) {
+    Operation.Command plain = command;
+    if (command instanceof Operation.Retry retry) {
+      plain = retry.keyed();
+    } else if (command instanceof Operation.Fenced fenced) {
+      plain = fenced.keyed();
+    }
+    byte[] row = null;
+    if (plain instanceof Operation.Keyed keyed) {
+      row = rows.get(keyOf(keyed));
+    } else if (plain instanceof Operation.Sequenced sequenced) {
+      row = rows.get(resultKey(sequenced.session(), sequenced.sequence()));
+    }
+    return row != null
+        && longAt(row, AFTER_TIME) < 0
+        && row[RESULT] == REJECTION
+        && row[RESULT + 1] == RejectedException.STORED_SKIPPED;
+  }
+
   /** Whether the call repeats a key that has expired since it began, and would run twice. */
   private boolean hasExpiredDuring(Operation.Fenced call, long index) {
     byte[] key = keyOf(call.keyed());

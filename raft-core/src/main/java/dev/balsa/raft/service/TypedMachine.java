@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.service.RejectedException.Reason;
@@ -30,6 +31,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   final SessionTable<R> table;
   final Control control;
+  final Skips<R> skips;
   final Checks checks = new Checks(this);
   boolean isChanging;
   private final Codec<C> commands;
@@ -44,11 +46,12 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     Objects.requireNonNull(results, "results");
     this.control = new Control(this, Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
     this.table = new SessionTable<>(control.atVersionInUse(results));
+    this.skips = new Skips<>(table, control, commands);
   }
 
   /**
    * Applies one committed command, deterministically. It is not called for a duplicate. An
-   * exception stops the group, so report a command that cannot be executed in its result, or throw
+   * exception halts the replica, so report a command that cannot be executed in its result, or throw
    * {@link RejectedException#of}.
    *
    * @param index the command's log index
@@ -63,11 +66,14 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     try {
       for (int i = 0; i < batch.size(); i++) {
         index = batch.index(i);
+        skips.failedIndex = index;
         entryIndex = index;
         batch.result(i, applyEntry(batch.commandNoCopy(i), index));
       }
       index = batch.lastIndex();
+      skips.failedIndex = EntrySkipper.WHOLE_BATCH;
       endBatch(index);
+      skips.failedIndex = 0;
       isChanging = false;
       control.publish();
     } catch (Exception e) {
@@ -119,24 +125,21 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   private Applied<R> applyEntry(byte[] entry, long index) throws Exception {
     Operation operation;
-    C command;
     try {
       operation = Operation.CODEC.decode(entry);
-      command =
-          operation instanceof Operation.Command carrier
-              ? commands.decode(carrier.payload())
-              : null;
     } catch (IOException e) {
       return onUndecodable(index, e);
     }
     if (operation instanceof Operation.Command carrier) {
-      control.settings.onState();
-      return table.applyCommand(
-          carrier, index, () -> execute(Objects.requireNonNull(command), index));
+      return applyCommand(carrier, index);
+    }
+    if (operation instanceof Operation.Skip skip) {
+      return skips.apply(skip, index);
     }
     if (operation instanceof Operation.Time time) {
       control.apply(time);
     } else if (operation instanceof Operation.Check check) {
+      skips.failedIndex = EntrySkipper.WHOLE_BATCH; // it may commit the commands before it
       checks.apply(check, index);
     } else if (operation instanceof Operation.Found found) {
       checks.apply(found, index);
@@ -148,6 +151,29 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       return table.applyControl(operation, index);
     }
     return Applied.control(index, 0, null);
+  }
+
+  private Applied<R> applyCommand(Operation.Command carrier, long index) throws Exception {
+    C command;
+    try {
+      command = commands.decode(carrier.payload());
+    } catch (IOException | StackOverflowError e) {
+      if (table.wasSkipped(carrier)) {
+        // A retry. The table answers it without the command.
+        return table.applyCommand(
+            carrier,
+            index,
+            () -> {
+              throw new IllegalStateException("a skipped command must not run", e);
+            });
+      }
+      if (e instanceof IOException undecodable) {
+        return onUndecodable(index, undecodable);
+      }
+      throw e;
+    }
+    control.settings.onState();
+    return table.applyCommand(carrier, index, () -> execute(command, index));
   }
 
   private R execute(C command, long index) throws Exception {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import java.util.List;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
@@ -27,6 +28,13 @@ public final class DirectoryState {
   /** The state of a member's first directory before its first start. */
   public static final DirectoryState NEW = new DirectoryState(new Fields());
 
+  /**
+   * A promise of this member never to apply an entry.
+   *
+   * @param isDecided whether the group's decision to skip it is known to be committed
+   */
+  public record Skip(long group, SkipId entry, boolean isDecided) {}
+
   /** The values of a state; changed only while a new state is being made. */
   private static final class Fields {
     @Nullable HandshakeRefusal refusal;
@@ -35,6 +43,7 @@ public final class DirectoryState {
     boolean needsProof;
     boolean isReplacement;
     boolean wasRefused;
+    List<Skip> skips = List.of();
     final TreeSet<Long> formerGroups = new TreeSet<>();
     final TreeSet<Long> supersededGroups = new TreeSet<>();
     final TreeMap<Long, Long> bootMarks = new TreeMap<>();
@@ -54,6 +63,7 @@ public final class DirectoryState {
     next.needsProof = fields.needsProof;
     next.isReplacement = fields.isReplacement;
     next.wasRefused = fields.wasRefused;
+    next.skips = fields.skips;
     next.formerGroups.addAll(fields.formerGroups);
     next.supersededGroups.addAll(fields.supersededGroups);
     next.bootMarks.putAll(fields.bootMarks);
@@ -119,6 +129,16 @@ public final class DirectoryState {
           next.supersededGroups.clear();
           next.supersededGroups.addAll(groups);
         });
+  }
+
+  /** The entries that this member must not apply. An engine must store them with the rest. */
+  public List<Skip> skips() {
+    return fields.skips;
+  }
+
+  /** The same with exactly these {@link #skips}. */
+  public DirectoryState skipping(Collection<Skip> skips) {
+    return with(next -> next.skips = List.copyOf(skips));
   }
 
   /** Whether the member had another directory before this one. */

@@ -45,6 +45,11 @@ public interface MachineControl {
     return Optional.empty();
   }
 
+  /** What lets a group halt at a failed entry and skip it; by default the group fails. */
+  default Optional<EntrySkipper> skipper() {
+    return Optional.empty();
+  }
+
   /** The replicated time as of the last applied batch, in milliseconds since 1970. */
   long nowMillis();
 

@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import java.util.function.Supplier;
+import dev.balsa.raft.node.context.Suspension;
+import java.util.function.Consumer;
+import dev.balsa.raft.spi.SkipId;
+import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.model.Founding;
 import java.util.function.Predicate;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
@@ -39,7 +45,8 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The apply worker's alone, but for the constructor and {@link #restoreFrom},
  * which come before it starts, and {@link #hasParkedReads}.
  *
- * <p>Invariant: {@code applied} never falls.
+ * <p>Invariant: {@code applied} falls only while the replica is {@linkplain Suspension suspended},
+ * and no read is served until it is back.
  *
  * @param <R> what applying a command results in
  */
@@ -67,7 +74,18 @@ public final class GroupApplier<R> {
   /** The last view of an in-memory state; null if none was taken. */
   private SnapshotView view;
 
-  private long restoredBytes;
+  private final MachineLoader loader;
+  private final SkipLedger ledger;
+  private final Supplier<Refusal> obstacle;
+
+  /** Null until the group has a loop. */
+  private Recovery<R> recovery;
+
+  /** The last index that the core has handed out. */
+  private long given;
+
+  /** The highest that {@link #applied} has been. */
+  private long highestApplied;
 
   /** Whether the last restore has succeeded. */
   private boolean isLoaded;
@@ -78,6 +96,9 @@ public final class GroupApplier<R> {
     this.worker = worker;
     this.health = health;
     this.machine = machine;
+    this.loader = new MachineLoader(context, health.id(), machine);
+    this.ledger = new SkipLedger(context, health.id());
+    this.obstacle = health.suspension()::refusal;
   }
 
   /** The group's half on the loop; to be set once, before anything is applied. */
@@ -86,9 +107,22 @@ public final class GroupApplier<R> {
     this.onApplied = onApplied;
   }
 
+  /** Lets the replica recover from failures; to be called once, before anything is applied. */
+  public void recoverWith(RecoveryDriver driver, Founding founding) {
+    recovery = new Recovery<>(this, health, loader, ledger, driver);
+    ledger.keepOnly(founding.id());
+    if (durable != null) {
+      durable.onTransientFailure(recovery::report);
+    }
+    if (!ledger.isEmpty()) {
+      health.applies().add(Task.of(recovery::maybeDiscardDiverged));
+    }
+  }
+
   /** The machine is durable. Called before it starts. */
   public void use(DurableMachine durable) {
     this.durable = durable;
+    loader.durable = durable;
   }
 
   /** Null if the state is in memory. For any thread. */
@@ -99,15 +133,20 @@ public final class GroupApplier<R> {
   /** The machine has the state after this index; -1 if none. Called before it starts. */
   public void resumeAt(long index) {
     applied = index;
+    highestApplied = index;
+    given = index;
     if (durable != null) {
       durable.onApplied(index);
     }
   }
 
   /** Applies committed entries in place of a lost snapshot. Called before it starts. */
-  public void replay(List<Entry> entries) {
+  public void replay(List<Entry> entries) throws CorruptDataException {
     requireIntact(entries);
-    CommandBatch<R> batch = new CommandBatch<>(entries, null);
+    if (ledger.concerns(entries) && entries.stream().anyMatch(ledger::isPromised)) {
+      throw new CorruptDataException("it is not known whether the group skipped an entry", null);
+    }
+    CommandBatch<R> batch = new CommandBatch<>(ledger.replaceSkipped(entries, skipper()), null);
     if (batch.size() > 0) {
       if (durable != null) {
         durable.onApplying(batch);
@@ -118,13 +157,30 @@ public final class GroupApplier<R> {
 
   /** Reports the applied index at once: the core does not compact what it has not heard of. */
   public void reportApplied() {
-    long index = applied;
+    long index = highestApplied;
     group.post(() -> onApplied.accept(index));
   }
 
   /** Null unless the machine is typed. For any thread. */
   public MachineControl control() {
     return machine.machineControl().orElse(null);
+  }
+
+  /** Null unless the machine is typed. For any thread. */
+  public EntrySkipper skipper() {
+    return machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+  }
+
+  long given() {
+    return given;
+  }
+
+  long highestApplied() {
+    return highestApplied;
+  }
+
+  boolean isOut() {
+    return group.isOut();
   }
 
   public long applied() {
@@ -139,49 +195,17 @@ public final class GroupApplier<R> {
    */
   public void restoreFrom(EntryId snapshot) throws IOException {
     restoreMachine(snapshot);
-    applied = snapshot.index();
-  }
-
-  private void restoreMachine(EntryId snapshot) throws IOException {
-    if (snapshot.index() > 0) {
-      try (SnapshotStore.Source source = open(snapshot)) {
-        restoredBytes = source.size();
-        restoreMachine(snapshot, source);
-      }
-    }
-  }
-
-  private SnapshotStore.Source open(EntryId snapshot) throws IOException {
-    SnapshotStore.Source source = context.storage.snapshots().open(health.id(), snapshot);
-    if (source == null) {
-      throw new CorruptDataException(
-          "the snapshot "
-              + snapshot
-              + " that the log of group "
-              + health.id()
-              + " begins with is missing; restore the data directory, or remove this member"
-              + " from the cluster and add it anew under another id, with an empty one",
-          null);
-    }
-    return durable == null ? Marker.requireState(health.id(), source) : source;
+    resumeAt(snapshot.index());
   }
 
   /** The marker that is stored for this snapshot; null if it holds a state. */
   public Marker markerOf(EntryId snapshot) throws IOException {
-    try (SnapshotStore.Source source = open(snapshot)) {
-      return Marker.read(source);
-    }
+    return loader.markerOf(snapshot);
   }
 
-  private void restoreMachine(EntryId snapshot, SnapshotStore.Source source) throws IOException {
+  private void restoreMachine(EntryId snapshot) throws IOException {
     try {
-      if (durable == null) {
-        SnapshotInput.restore(machine, source);
-      } else if (Marker.read(source) != null) {
-        durable.install(snapshot.index());
-      } else {
-        SnapshotInput.read(source, in -> durable.importSnapshot(in, snapshot.index()));
-      }
+      loader.load(snapshot);
     } catch (IOException | RuntimeException e) {
       if (group == null) {
         // At the start this exception goes to the caller, who may rely on its type.
@@ -206,7 +230,7 @@ public final class GroupApplier<R> {
 
   /** The size of the snapshot that was restored last; 0 if none was. */
   public long restoredBytes() {
-    return restoredBytes;
+    return loader.loadedBytes;
   }
 
   // ---------------------------------------------------------------- tasks
@@ -227,6 +251,9 @@ public final class GroupApplier<R> {
   }
 
   private boolean mayTakeLong(CommandBatch<R> batch) {
+    if (health.suspension().isSuspended()) {
+      return false;
+    }
     try {
       return batch.size() > 0 && !health.hasFailed() && !isFenced() && machine.mayTakeLong(batch);
     } catch (Throwable e) {
@@ -238,14 +265,23 @@ public final class GroupApplier<R> {
 
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */
   void apply(List<Entry> entries, Proposal<R>[] awaited) {
-    CommandBatch<R> batch = new CommandBatch<>(entries, awaited);
-    if (health.hasFailed()) {
-      batch.endUnknown(STOPPED);
-      return;
+    if (given == 0 && durable == null && health.canHalt() && skipper() != null) {
+      loader.keepInitialState();
     }
-    if (isFenced()) {
-      batch.endUnknown(REPLACED);
-      return;
+    given = entries.get(entries.size() - 1).index();
+    if (health.suspension().isSuspended() || ledger.concerns(entries)) {
+      recovery.onEntries(entries, awaited);
+    } else {
+      applyNow(entries, awaited);
+    }
+  }
+
+  /** Returns whether the entries were applied. Either way, it ends the proposals. */
+  boolean applyNow(List<Entry> entries, Proposal<R>[] awaited) {
+    CommandBatch<R> batch = new CommandBatch<>(entries, awaited);
+    if (health.hasFailed() || isFenced()) {
+      batch.endUnknown(health.hasFailed() ? STOPPED : REPLACED);
+      return false;
     }
     try {
       requireIntact(entries);
@@ -258,18 +294,66 @@ public final class GroupApplier<R> {
         context.metrics.applyNanos.record(context.clock.nanoTime() - before);
       }
     } catch (Throwable e) {
-      if (durable != null && durable.maybeDiscard(e)) {
-        batch.endUnknown(REPLACED);
-        return;
-      }
-      health.fail("the state machine could not apply " + batch.describePosition(), e);
-      batch.endUnknown(STOPPED);
-      return;
+      batch.endUnknown(onApplyFailed(entries, batch, e));
+      return false;
+    }
+    if (health.suspension().isReported()) {
+      // The database may have lost writes that these commands read. The reopening follows.
+      batch.endUnknown(Recovery.SUSPENDED);
+      return false;
     }
     context.metrics.entriesApplied.add(entries.size());
     onAppliedTo(entries.get(entries.size() - 1).index());
     batch.succeed();
     servePark();
+    return true;
+  }
+
+  /** Returns why the batch's proposals have no outcome. */
+  private String onApplyFailed(List<Entry> entries, CommandBatch<R> batch, Throwable cause) {
+    if (durable != null && durable.maybeDiscard(cause)) {
+      return REPLACED;
+    }
+    String what = "the state machine could not apply " + batch.describePosition();
+    try {
+      if (recovery != null && recovery.onApplyFailed(entries, batch.size(), what, cause)) {
+        return Recovery.SUSPENDED;
+      }
+    } catch (Throwable e) {
+      // From the user's codec or toString.
+      LOG.warn("group {}: cannot halt at the failed entry", health.id(), e);
+    }
+    health.fail(what, cause);
+    return STOPPED;
+  }
+
+  /** The machine is back at this index, and nothing is served until it has caught up. */
+  void onRolledBack(long index) {
+    onAppliedTo(index);
+  }
+
+  void onSuspensionChanged() {
+    Refusal refusal = health.suspension().refusal();
+    if (refusal == null) {
+      servePark();
+    } else {
+      expireReads(Long.MAX_VALUE, refusal);
+    }
+  }
+
+  /** Whether the replica has settled at the entry of its halt. */
+  public boolean isHalted() {
+    return recovery.isHalted();
+  }
+
+  /** Calls {@code reply} on any thread, or never if the answer is not known now. */
+  public void answerSkip(SkipId id, boolean promises, Consumer<SkipAnswer> reply) {
+    recovery.answer(id, promises, reply);
+  }
+
+  /** The decision to skip this entry is committed. */
+  public void onSkipDecided(SkipId id) {
+    recovery.onDecision(id);
   }
 
   /** Damage in memory or on the way here must not become state that all later reads believe. */
@@ -295,7 +379,7 @@ public final class GroupApplier<R> {
    */
   public void restore(
       SnapshotMetadata snapshot, LongConsumer onRestored, Predicate<Throwable> recovers) {
-    if (health.hasFailed()) {
+    if (health.hasFailed() || (recovery != null && !recovery.onRestoring())) {
       return;
     }
     health.runInstall(() -> load(snapshot.id(), recovers), () -> onLoaded(snapshot, onRestored));
@@ -322,15 +406,30 @@ public final class GroupApplier<R> {
     }
     health.stateFence().lower();
     context.metrics.snapshotsInstalled.add(1);
-    long bytes = restoredBytes;
+    long bytes = loader.loadedBytes;
     group.post(() -> onRestored.accept(bytes));
+    given = snapshot.index();
     onAppliedTo(snapshot.index());
+    if (recovery != null) {
+      recovery.onRestored();
+    }
     servePark();
   }
 
   /** Takes a view of the state, and hands it to the loop with the index it stands for. */
   public void takeSnapshot(BiConsumer<Long, StateMachine.Snapshot> onViewed) {
+    takeSnapshot(onViewed, cause -> onViewed.accept(0L, out -> {}));
+  }
+
+  /** As the other, but has the loop call {@code onRefused} if the state must not be stored. */
+  public void takeSnapshot(
+      BiConsumer<Long, StateMachine.Snapshot> onViewed, Consumer<Throwable> onRefused) {
     if (health.hasFailed()) {
+      return;
+    }
+    if (!health.suspension().isStateIntact()) {
+      // It may hold a part of the failed command.
+      group.post(() -> onRefused.accept(new IOException("this replica has stopped applying")));
       return;
     }
     try {
@@ -351,7 +450,7 @@ public final class GroupApplier<R> {
 
   /** Serves these reads once {@code index} is applied. */
   public void read(long index, ReadBatch batch) {
-    if (index <= applied && !health.hasFailed() && !isFenced()) {
+    if (health.suspension().isSuspended() || (index <= applied && !health.hasFailed() && !isFenced())) {
       serve(batch);
       return;
     }
@@ -390,6 +489,9 @@ public final class GroupApplier<R> {
   /** Nothing will be applied any more. */
   public void stop(Refusal refusal) {
     expireReads(Long.MAX_VALUE, refusal);
+    if (recovery != null) {
+      recovery.stop();
+    }
     if (view != null) {
       view.release();
     }
@@ -407,6 +509,7 @@ public final class GroupApplier<R> {
 
   private void onAppliedTo(long index) {
     applied = index;
+    highestApplied = Math.max(highestApplied, index);
     if (durable != null) {
       durable.onApplied(index);
     }
@@ -438,7 +541,12 @@ public final class GroupApplier<R> {
     hasParked = !parked.isEmpty();
   }
 
+  /** Runs the reads, or refuses them if the replica is suspended: its state may be too old. */
   void serve(ReadBatch batch) {
+    if (health.suspension().isSuspended()) {
+      batch.serve(applied, obstacle);
+      return;
+    }
     // A batch holds reads of one kind.
     Read<?> first = batch.reads().get(0);
     if (!first.isLocal) {
@@ -447,7 +555,7 @@ public final class GroupApplier<R> {
     }
 
     context.metrics.readsServed.add(batch.reads().size());
-    batch.serve(applied);
+    batch.serve(applied, obstacle);
   }
 
   /** This member, as log lines name it. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
@@ -26,6 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class GroupHealth {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int SKIP_FEATURE_LEVEL = 3;
 
   private final HostContext context;
   private final long id;
@@ -34,11 +37,18 @@ public final class GroupHealth {
   private final CompletableFuture<Void> terminated;
   private final TransferFence transfers = new TransferFence();
   private final StateFence stateFence = new StateFence();
+  private final Suspension suspension = new Suspension();
   private final AtomicBoolean isCounted = new AtomicBoolean();
   private volatile boolean isClosing;
   private volatile boolean isRetired;
   private volatile boolean isRestoring;
   private volatile Runnable onFailure = () -> {};
+
+  /** Fails when a halt is announced without the option strict; replaced when that halt ends. */
+  private volatile CompletableFuture<Void> alarm = new CompletableFuture<>();
+
+  /** Whether a halt has taken the group out of the count of healthy ones. */
+  private volatile boolean isUncountedByHalt;
 
   public GroupHealth(HostContext context, long id) {
     this.context = context;
@@ -118,8 +128,7 @@ public final class GroupHealth {
 
   /** Stops the group for this reason; the first one counts. */
   public void fail(String what, Throwable cause) {
-    if (cause instanceof VirtualMachineError && !(cause instanceof StackOverflowError)) {
-      // Nobody knows what else it has hit. A stack is one thread's, and free again.
+    if (isFatalToHost(cause)) {
       context.state.fail("group " + id + ": " + what, cause);
       return;
     }
@@ -130,9 +139,82 @@ public final class GroupHealth {
     }
     LOG.error("member {}: group {} stops: {}", context.identity.member(), id, what, cause);
     onFailure.run();
-    if (uncount() && !context.state.outlivesGroups) {
+    // A halted group is not counted, but it may be the last one all the same.
+    boolean isLast = uncount() || (isUncountedByHalt && context.state.healthyGroups.get() == 0);
+    if (isLast && !context.state.outlivesGroups) {
       context.state.fail("group " + id + ", the last one, could not go on", reason);
     }
+  }
+
+  /** Nobody knows what else such an error has hit. A stack is one thread's, and free again. */
+  public static boolean isFatalToHost(Throwable cause) {
+    return cause instanceof VirtualMachineError && !(cause instanceof StackOverflowError);
+  }
+
+  public Suspension suspension() {
+    return suspension;
+  }
+
+  /**
+   * Whether a halt is possible on this host. A promise needs a stored directory state. And a
+   * program without the option strict may wait for its host to end with the last group.
+   */
+  public boolean canHalt() {
+    return context.directory.isStored()
+        && (context.options.strict()
+            || context.state.outlivesGroups
+            || context.state.isSingleNode
+            || suspension.halt() != null
+            || context.state.healthyGroups.get() > 1);
+  }
+
+  /** Whether the group may halt at a failed entry, instead of failing. */
+  public boolean mayHalt(Status status) {
+    return canHalt() && status.membership().featureLevel() >= SKIP_FEATURE_LEVEL;
+  }
+
+  /** Called by an apply task when the {@link #suspension} has changed. */
+  public void onHalted(boolean isHalted) {
+    if (isHalted && !isUncountedByHalt && !context.options.strict()) {
+      isUncountedByHalt = true;
+      uncount();
+    } else if (!isHalted && isUncountedByHalt) {
+      isUncountedByHalt = false;
+      count();
+    }
+    if (!isHalted && alarm.isDone()) {
+      alarm = new CompletableFuture<>();
+    }
+  }
+
+  /** Reports a halt in the ways in which programs learn of a failure. Called by the loop. */
+  public void announce(Suspension.Halt halt) {
+    LOG.error(
+        "member {}: group {} is halted at index {}, term {}; restart it with corrected code, or skip the entry with 'balsa-admin skip' or RaftNode.skipEntry",
+        context.identity.member(),
+        id,
+        halt.entry().index(),
+        halt.entry().term(),
+        halt.reason().getCause());
+    tellFailure(halt.reason());
+    if (context.options.strict()) {
+      return;
+    }
+    if (context.state.isSingleNode) {
+      context.state.notifyFatal(halt.reason());
+    }
+    applies.add(
+        Task.of(
+            () -> {
+              if (suspension.halt() != null) {
+                alarm.completeExceptionally(halt.reason());
+              }
+            }));
+  }
+
+  /** Fails, on the apply worker, when a program without the option strict must learn of a halt. */
+  public CompletableFuture<Void> alarm() {
+    return alarm;
   }
 
   /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
@@ -149,8 +231,12 @@ public final class GroupHealth {
 
   /** Called by the group's loop once the group has stopped: no exception can keep it from that. */
   public void tellFailure() {
+    tellFailure(failure());
+  }
+
+  private void tellFailure(Throwable reason) {
     try {
-      context.listener.onGroupFailed(id, failure());
+      context.listener.onGroupFailed(id, reason);
     } catch (Throwable e) {
       // The group that this would stop has stopped, and the others are not to blame.
       LOG.error("group {}: the listener failed when told that the group has", id, e);
@@ -175,6 +261,10 @@ public final class GroupHealth {
   /** Nothing of the group runs any more. {@code hostFailure} is null if the host did not fail. */
   public void end(Throwable hostFailure) {
     Throwable reason = failure.get() == null ? hostFailure : failure.get();
+    Suspension.Halt halt = suspension.halt();
+    if (reason == null && halt != null) {
+      reason = halt.reason();
+    }
     if (reason == null) {
       terminated.complete(null);
     } else {
@@ -184,7 +274,7 @@ public final class GroupHealth {
 
   /** How the group is. */
   public NodeState state() {
-    if (failure.get() != null || context.state.hasFailed()) {
+    if (hasFailed() || suspension.halt() != null) {
       return NodeState.FAILED;
     }
     return isClosing() ? NodeState.STOPPED : NodeState.RUNNING;

@@ -35,6 +35,9 @@ public final class HostState {
   /** Groups come and go at run time, so the host does not stop when its last one fails. */
   public volatile boolean outlivesGroups;
 
+  /** The host belongs to one {@code RaftNode}, and its user does not see it. */
+  public volatile boolean isSingleNode;
+
   /** Whether the log has said that a group runs below the newest feature level. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
 
@@ -42,6 +45,7 @@ public final class HostState {
   public final AtomicInteger healthyGroups = new AtomicInteger();
 
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final AtomicBoolean isFatalNotified = new AtomicBoolean();
   private final MemberId self;
   private final NodeListener listener;
   private final Mailbox control;
@@ -60,9 +64,16 @@ public final class HostState {
     if (failure.compareAndSet(null, reason)) {
       closing = true;
       LOG.error("member {} stops: {}", self, what, cause);
-      control.add(Task.of(() -> listener.onFatal(reason)));
+      notifyFatal(reason);
       // Wakes the loops, which check for a failure first.
       loops.post(loop -> {});
+    }
+  }
+
+  /** Has the listener called, once. */
+  void notifyFatal(Throwable reason) {
+    if (isFatalNotified.compareAndSet(false, true)) {
+      control.add(Task.of(() -> listener.onFatal(reason)));
     }
   }
 

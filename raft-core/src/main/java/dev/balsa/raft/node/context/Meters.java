@@ -179,6 +179,12 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups that wait for another member's state")
   public final Gauge groupsRestoring = new Gauge();
 
+  @Help(unit = "groups", text = "Groups whose replica is halted at an entry that it cannot apply")
+  public final Gauge groupsHalted = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose replica reopens its database or replays the log")
+  public final Gauge groupsReopening = new Gauge();
+
   @Help(unit = "groups", text = "Groups whose database here is corrupt and not yet replaced")
   public final Gauge groupsCorrupt = new Gauge();
 

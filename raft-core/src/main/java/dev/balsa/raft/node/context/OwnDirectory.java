@@ -250,6 +250,27 @@ public final class OwnDirectory {
     }
   }
 
+  /** Whether the log engine keeps the state over a restart. */
+  public boolean isStored() {
+    return isStored;
+  }
+
+  /** Durably replaces the skips of this group; a failure changes nothing. */
+  public synchronized void setSkips(long group, List<DirectoryState.Skip> skips)
+      throws IOException {
+    if (!isStored) {
+      throw new IOException("the log engine keeps no directory state");
+    }
+    List<DirectoryState.Skip> all = new ArrayList<>(state.skips());
+    all.removeIf(skip -> skip.group() == group || storage.isDeleted(skip.group()));
+    all.addAll(skips);
+    if (!all.equals(state.skips())) {
+      DirectoryState next = state.skipping(all);
+      storage.store(next);
+      state = next;
+    }
+  }
+
   /** The database of this group has applied this index, which the log lacks. */
   public void onDatabaseAhead(long group, long index) {
     databaseIndexes.put(group, index);

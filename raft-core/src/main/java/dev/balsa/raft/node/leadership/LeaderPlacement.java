@@ -70,6 +70,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** Whether this member leads although a voter of higher priority answers. */
   private boolean isOutranked;
 
+  private BooleanSupplier cannotApply = () -> false;
   private boolean isLeader;
 
   private long nextCheck;
@@ -98,6 +99,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     this.self = context.identity.member().id();
     this.electionTicks = context.options.electionTicks();
     this.commits = new CommitAge(electionTicks / 2);
+  }
+
+  /** Has leadership transferred while this holds. Called before the group runs. */
+  public void leaveWhile(BooleanSupplier cannotApply) {
+    this.cannotApply = cannotApply;
   }
 
   /** Called after each turn that may have changed the leader or the configuration. */
@@ -179,7 +185,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   @Override
   public long dueTick() {
-    return isOutranked || (isLeader && cannotServeSnapshot.getAsBoolean()) ? nextCheck : NEVER;
+    return isOutranked || (isLeader && (cannotServeSnapshot.getAsBoolean() || cannotApply.getAsBoolean())) ? nextCheck : NEVER;
   }
 
   @Override
@@ -189,15 +195,17 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     nextCheck = now + electionTicks / 2;
     Status status = core.status();
-    if (cannotServeSnapshot.getAsBoolean()) {
-      transferForSnapshot(status, now);
+    if (cannotApply.getAsBoolean()) {
+      transferToNext(status, now, "this member has stopped applying");
+    } else if (cannotServeSnapshot.getAsBoolean()) {
+      transferToNext(status, now, "a follower needs a snapshot that this member cannot make");
     } else if (isOutranked) {
       transferForPriority(status, now);
     }
   }
 
   /** No member knows which other can, so leadership goes around in the order of the ids. */
-  private void transferForSnapshot(Status status, long now) {
+  private void transferToNext(Status status, long now, String cause) {
     status.progress().stream()
         .map(Status.PeerProgress::id)
         .filter(id -> isFit(status, id) && !backoff(id).isPausing(now))
@@ -205,7 +213,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         .ifPresent(
             id ->
                 maybeTransfer(
-                    status, id, true, "a follower needs a snapshot that this member cannot make"));
+                    status, id, true, cause));
   }
 
   /** Transfers to the voter of the highest priority that has been healthy for long enough. */

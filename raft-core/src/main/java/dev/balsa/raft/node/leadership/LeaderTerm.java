@@ -46,7 +46,7 @@ public final class LeaderTerm implements GroupPart {
   /** The term in which this member is a ready leader, or 0. For any thread. */
   public long readyTerm() {
     long term = announced;
-    return term == leading && !group.isOut() ? term : 0;
+    return term == leading && canServe() ? term : 0;
   }
 
   /** Called by the loop after it has passed {@code committed} to the apply worker. */
@@ -58,6 +58,18 @@ public final class LeaderTerm implements GroupPart {
         leading = term;
         group.applies().add(Task.of(() -> callReady(term)));
       }
+    }
+  }
+
+  private boolean canServe() {
+    return !group.isOut() && !group.health().suspension().isSuspended();
+  }
+
+  /** Called by the loop when the replica has stopped applying, or has caught up again. */
+  public void onSuspended(boolean isSuspended) {
+    long term = leading;
+    if (term != 0) {
+      group.applies().add(Task.of(isSuspended ? this::callLost : () -> callReady(term)));
     }
   }
 
@@ -85,7 +97,7 @@ public final class LeaderTerm implements GroupPart {
   private void callReady(long term) {
     synchronized (this) {
       // After a failure the first entry may not have been applied.
-      if (leading != term || isAborted || group.isOut()) {
+      if (leading != term || announced == term || isAborted || !canServe()) {
         return;
       }
       announced = term;

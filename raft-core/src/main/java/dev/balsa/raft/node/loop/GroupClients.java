@@ -136,8 +136,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private void onProposal(Proposal<R> proposal) {
     proposal.deadline = group.ticks() + requestTicks;
     expect(proposal.deadline);
-    if (group.isOut()) {
-      endings.refuse(proposal, stopped());
+    Refusal obstacle = obstacle();
+    if (obstacle != null) {
+      endings.refuse(proposal, obstacle);
     } else {
       proposer.add(proposal);
     }
@@ -146,8 +147,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private void onRead(Read<?> read) {
     read.deadline = group.ticks() + requestTicks;
     expect(read.deadline);
-    if (group.isOut()) {
-      endings.end(() -> read.refuse(stopped()));
+    Refusal obstacle = obstacle();
+    if (obstacle != null) {
+      endings.end(() -> read.refuse(obstacle));
     } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding())) {
       Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
       endings.end(() -> read.refuse(refusal));
@@ -161,8 +163,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   }
 
   private void onSnapshotAsk(SnapshotAsk ask) {
-    if (group.isOut()) {
-      endings.end(() -> ask.refuse(stopped()));
+    Refusal obstacle = obstacle();
+    if (obstacle != null) {
+      endings.end(() -> ask.refuse(obstacle));
     } else {
       parts.snapshots().onAsk(ask);
     }
@@ -229,6 +232,11 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   @Override
   public boolean isReconfiguring() {
     return !checks.isIdle() || !changes.isIdle();
+  }
+
+  /** Why nothing that needs the state machine can be done here; null if it can. */
+  private Refusal obstacle() {
+    return group.isOut() ? stopped() : group.health().suspension().refusal();
   }
 
   private boolean isGone() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
@@ -93,6 +94,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final LeaderTerm leaderTerm;
   private final GroupLeases leases;
   private final MemberPolls polls;
+  private final EntrySkips skips;
   private final StateChecks checks;
   private final LeaderPlacement placement;
   private final GroupGates gates;
@@ -166,6 +168,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     CheckControl checked = control == null ? null : control.checks().orElse(null);
     this.checks =
         checked == null ? null : new StateChecks(context, this, core, queries, requests, checked);
+    SuspensionWatch suspension =
+        new SuspensionWatch(context, this, core, status::last, leaderTerm, this::checkEntries);
+    EntrySkipper skipper = applier.skipper();
+    this.skips =
+        skipper == null
+            ? null
+            : new EntrySkips(context, shared, skipper, queries, suspension, sleep::onActivity);
+    placement.leaveWhile(
+        () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
     this.parts =
         new PartTable(
@@ -179,6 +190,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             snapshots,
             polls,
             queries,
+            suspension,
+            skips,
             stateReplacement,
             checks,
             sleep,
@@ -215,6 +228,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
     health.stateFence().onDiscarded(() -> post(this::onFinding));
     applier.reportTo(this, work::onApplied);
+    applier.recoverWith(suspension, status.last().membership().founding());
   }
 
   public HostLoop host() {
@@ -248,6 +262,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** What state checks have found. For any thread. */
   public CheckControl.Findings findings() {
     return checks == null ? CheckControl.Findings.NONE : checks.findings(membership());
+  }
+
+  /** Null unless the state machine is typed. */
+  public EntrySkips skips() {
+    return skips;
   }
 
   public GroupLeases leases() {

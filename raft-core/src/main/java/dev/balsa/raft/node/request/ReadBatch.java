@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
+import java.util.function.Supplier;
 import dev.balsa.raft.model.Refusal;
 import java.util.List;
 import java.util.function.Function;
@@ -11,9 +12,15 @@ import java.util.function.Function;
  * @param reads those that wait, oldest first
  */
 public record ReadBatch(List<Read<?>> reads) {
-  public void serve(long index) {
+  /** Asks {@code obstacle} before each read, because a query may find the database broken. */
+  public void serve(long index, Supplier<Refusal> obstacle) {
     for (int i = 0; i < reads.size(); i++) {
-      reads.get(i).serve(index);
+      Refusal refusal = obstacle.get();
+      if (refusal == null) {
+        reads.get(i).serve(index);
+      } else {
+        reads.get(i).refuse(refusal);
+      }
     }
   }
 

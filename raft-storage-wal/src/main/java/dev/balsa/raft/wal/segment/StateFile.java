@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Tombstone;
@@ -216,10 +217,21 @@ public record StateFile(
       out.writeLong(deleted.getValue().last().index());
     }
     // Commit c2f0d16d neither reads nor writes the rest.
-    if (!state.supersededGroups().isEmpty()) {
+    if (!state.supersededGroups().isEmpty() || !state.skips().isEmpty()) {
       out.writeInt(state.supersededGroups().size());
       for (long group : state.supersededGroups()) {
         out.writeLong(group);
+      }
+    }
+    // Only at feature level 3, which no release that would drop them can run.
+    if (!state.skips().isEmpty()) {
+      out.writeInt(state.skips().size());
+      for (DirectoryState.Skip skip : state.skips()) {
+        out.writeLong(skip.group());
+        out.writeLong(skip.entry().founding());
+        out.writeLong(skip.entry().term());
+        out.writeLong(skip.entry().index());
+        out.writeBoolean(skip.isDecided());
       }
     }
     return bytes.toByteArray();
@@ -259,7 +271,13 @@ public record StateFile(
     for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {
       superseded.add(in.readLong());
     }
-    DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded);
+    List<DirectoryState.Skip> skips = new ArrayList<>();
+    for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {
+      long group = in.readLong();
+      SkipId entry = new SkipId(in.readLong(), in.readLong(), in.readLong());
+      skips.add(new DirectoryState.Skip(group, entry, in.readBoolean()));
+    }
+    DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded).skipping(skips);
     state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
     state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.apply;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.durable.Marker;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.spi.StateMachine;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads stored snapshots into one group's state machine.
+ *
+ * <p><b>Threads.</b> The one that starts the group, then its apply tasks or their slow calls.
+ */
+@NullMarked
+final class MachineLoader {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int MAX_INITIAL_BYTES = 1 << 20;
+
+  private final HostContext context;
+  private final long group;
+  private final StateMachine<?> machine;
+
+  /** Null if the state is in memory. */
+  @Nullable DurableMachine durable;
+
+  /** The size of the snapshot that was loaded last; 0 if none was. */
+  long loadedBytes;
+
+  /** The state at index 0, for which the log has no snapshot; null if it was not kept. */
+  private byte @Nullable [] initialState;
+
+  MachineLoader(HostContext context, long group, StateMachine<?> machine) {
+    this.context = context;
+    this.group = group;
+    this.machine = machine;
+  }
+
+  /** Does nothing at index 0, where every machine is empty. */
+  void load(EntryId snapshot) throws IOException {
+    if (snapshot.index() == 0) {
+      return;
+    }
+    try (SnapshotStore.Source source = open(snapshot)) {
+      loadedBytes = source.size();
+      DurableMachine database = durable;
+      if (database == null) {
+        SnapshotInput.restore(machine, source);
+      } else if (Marker.read(source) != null) {
+        database.install(snapshot.index());
+      } else {
+        SnapshotInput.read(source, in -> database.importSnapshot(in, snapshot.index()));
+      }
+    }
+  }
+
+  /** The marker that is stored for this snapshot; null if it holds a state. */
+  @Nullable Marker markerOf(EntryId snapshot) throws IOException {
+    try (SnapshotStore.Source source = open(snapshot)) {
+      return Marker.read(source);
+    }
+  }
+
+  private SnapshotStore.Source open(EntryId snapshot) throws IOException {
+    SnapshotStore.Source source = context.storage.snapshots().open(group, snapshot);
+    if (source == null) {
+      throw new CorruptDataException(
+          "the snapshot "
+              + snapshot
+              + " that the log of group "
+              + group
+              + " begins with is missing; restore the data directory, or remove this member"
+              + " from the cluster and add it anew under another id, with an empty one",
+          null);
+    }
+    return durable == null ? Marker.requireState(group, source) : source;
+  }
+
+  /** Copies an in-memory state that has had no command, so that {@link #rollBack} can return. */
+  void keepInitialState() {
+    try {
+      StateMachine.Snapshot view = machine.snapshot();
+      try {
+        BoundedBytes out = new BoundedBytes();
+        view.writeTo(out);
+        initialState = out.bytes.toByteArray();
+      } finally {
+        view.release();
+      }
+    } catch (IOException | RuntimeException e) {
+      // A machine need not be able to store its empty state. A skip then takes a restart.
+      LOG.debug("group {}: the initial state is not kept", group, e);
+    }
+  }
+
+  /** Takes an in-memory state back to the snapshot that the log begins with. */
+  void rollBack(EntryId snapshot) throws IOException {
+    if (snapshot.index() > 0) {
+      load(snapshot);
+    } else if (initialState != null) {
+      machine.restore(new ByteArrayInputStream(initialState));
+    } else {
+      throw new IOException(
+          "there is no snapshot yet, and the initial state did not encode in "
+              + MAX_INITIAL_BYTES
+              + " bytes");
+    }
+  }
+
+  private static final class BoundedBytes extends OutputStream {
+    final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] data, int offset, int length) throws IOException {
+      if (length > MAX_INITIAL_BYTES - bytes.size()) {
+        throw new IOException("the state has over " + MAX_INITIAL_BYTES + " bytes");
+      }
+      bytes.write(data, offset, length);
+    }
+  }
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.loop;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.apply.SkipAnswer;
+import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.loop.SkipQuestion.Kind;
+import dev.balsa.raft.spi.SkipId;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One operator's request to skip an entry, in three rounds: ask, collect promises, and have the
+ * leader append the decision. A promise cannot be taken back, so none is requested unless the first
+ * round shows that the skip can succeed.
+ *
+ * <p><b>Threads.</b> The loop's alone. Times are in ticks.
+ */
+@NullMarked
+final class SkipCall {
+  /** How long the members have to answer one round, in election timeouts. */
+  private static final int ROUND_TIMEOUTS = 3;
+
+  final SkipId entry;
+  private final Set<Long> without;
+  private final MemberQueries queries;
+  private final NodeOptions options;
+
+  private Kind round = Kind.ASK;
+  private MemberQueries.Query query;
+  private long deadline;
+  private long nextAsk;
+
+  /** Whether the decision is known to be committed. */
+  boolean isDecided;
+
+  /** Why the call has failed; null while it has not. */
+  private @Nullable String problem;
+
+  SkipCall(SkipId entry, Set<Long> without, MemberQueries queries, NodeOptions options, long now) {
+    this.entry = entry;
+    this.without = without;
+    this.queries = queries;
+    this.options = options;
+    this.query = open();
+    this.deadline = now + (long) ROUND_TIMEOUTS * options.electionTicks();
+  }
+
+  private MemberQueries.Query open() {
+    return queries.open(MemberQueries.SKIP, new SkipQuestion(round, entry).encode());
+  }
+
+  @Nullable String problem() {
+    return problem;
+  }
+
+  /** Whether the decision may have been appended. */
+  boolean isDeciding() {
+    return round == Kind.DECIDE;
+  }
+
+  void advance(Status status, long now) {
+    if (round == Kind.DECIDE) {
+      if (now >= deadline) {
+        problem =
+            "the decision was not seen to commit in time; the group needs a leader and a quorum."
+                + " Repeat the skip";
+      }
+    } else if (query.answers.values().stream()
+        .anyMatch(answer -> SkipQuestion.decodeAnswer(answer) == SkipAnswer.DECIDED)) {
+      isDecided = true;
+      begin(Kind.DECIDE, now);
+    } else {
+      evaluate(status, now);
+    }
+    if (problem == null && !isDecided && now >= nextAsk) {
+      nextAsk = now + options.heartbeatTicks();
+      query.ask();
+    }
+  }
+
+  private void evaluate(Status status, long now) {
+    Membership members = status.membership();
+    SkipAnswer wanted = round == Kind.ASK ? SkipAnswer.NOT_APPLIED : SkipAnswer.PROMISED;
+    Set<Long> agreed = new TreeSet<>();
+    List<String> obstacles = new ArrayList<>();
+    boolean isRefused = false;
+    for (Member member : members.members()) {
+      SkipAnswer answer = SkipQuestion.decodeAnswer(query.answers.get(member.id()));
+      if (answer == wanted) {
+        agreed.add(member.id());
+      } else if (!without.contains(member.id())) {
+        isRefused |= answer != null;
+        obstacles.add("member " + MemberId.text(member.id()) + " " + describe(answer));
+      }
+    }
+    // Without a quorum of promises, most replicas could have to be reinstalled from a minority.
+    if (obstacles.isEmpty() && isQuorum(members, agreed)) {
+      begin(round == Kind.ASK ? Kind.PROMISE : Kind.DECIDE, now);
+    } else if (isRefused || now >= deadline) {
+      problem =
+          !MemberQueries.isAvailable(status)
+              ? "a membership change is in progress; try again"
+              : explain(obstacles, agreed);
+    }
+  }
+
+  private static boolean isQuorum(Membership members, Set<Long> ids) {
+    return isMajority(members.voters().toArray(), ids)
+        && (!members.isJoint() || isMajority(members.outgoingVoters().toArray(), ids));
+  }
+
+  private static boolean isMajority(long[] voters, Set<Long> ids) {
+    return Arrays.stream(voters).filter(ids::contains).count() > voters.length / 2;
+  }
+
+  private static String describe(@Nullable SkipAnswer answer) {
+    if (answer == null) {
+      return "does not answer";
+    }
+    return answer == SkipAnswer.APPLIED
+        ? "has applied it"
+        : "cannot store its promise (see its log)";
+  }
+
+  private String explain(List<String> obstacles, Set<Long> agreed) {
+    String found =
+        obstacles.isEmpty()
+            ? "the members that agree, "
+                + agreed.stream().map(MemberId::text).toList()
+                + ", are no quorum; start more members, or replace the state of the halted ones"
+            : String.join(", ", obstacles)
+                + ". Restart the halted members with corrected code, start the missing ones, or"
+                + " skip without those members, whose state is then replaced if it has the entry";
+    return round == Kind.ASK
+        ? found
+        : found + ". Some members have promised by now, and will not apply the entry";
+  }
+
+  private void begin(Kind next, long now) {
+    query.close();
+    round = next;
+    query = open();
+    nextAsk = now;
+    deadline = now + (long) ROUND_TIMEOUTS * options.electionTicks();
+    if (next == Kind.DECIDE) {
+      deadline += HostSettings.requestTicks(options);
+    }
+  }
+
+  void close() {
+    query.close();
+  }
+}

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.SkipId;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HexFormat;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a skipped entry does to a typed machine. Each leaves a session row, which is never removed:
+ * a replica without it has applied the entry. The formats are in docs/internals/session-format.md.
+ *
+ * <p><b>Threads.</b> As {@link EntrySkipper}.
+ */
+@NullMarked
+final class Skips<R> implements EntrySkipper {
+  /** Part of what an entry does, so it must never change. */
+  private static final long TIMER_PAUSE_MILLIS = Duration.ofHours(1).toMillis();
+
+  /** Holds the deadline whose {@code onTime} was skipped, and when it is tried again. */
+  private static final byte[] TIMER_ROW = {SessionRows.SKIPPED};
+
+  private static final int SHOWN_BYTES = 128;
+
+  /** See {@link #takeFailedIndex}; set before each step of a batch. */
+  long failedIndex;
+
+  private final SessionTable<R> table;
+  private final Control control;
+  private final Codec<?> commands;
+
+  Skips(SessionTable<R> table, Control control, Codec<?> commands) {
+    this.table = table;
+    this.control = control;
+    this.commands = commands;
+  }
+
+  Applied<R> apply(Operation.Skip skip, long index) throws Exception {
+    SkipId id = skip.id();
+    if (skip.isDecision()) {
+      if (!hasSkipped(id)) {
+        throw new IllegalStateException(
+            "the group has skipped index %s, which this replica has applied".formatted(id.index()));
+      }
+      return Applied.control(index, 0, null);
+    }
+    table.rows.put(rowOf(id), new byte[] {1});
+    RejectedException skipped = RejectedException.skipped(index);
+    Operation operation = decodeOrNull(skip.entry());
+    if (operation instanceof Operation.Command command) {
+      // Stored under its key or sequence number, so that a retry does not halt the group again.
+      return table.applyCommand(
+          command,
+          index,
+          () -> {
+            throw new SessionTable.Undone(skipped);
+          });
+    }
+    if (operation instanceof Operation.Time time) {
+      // The deadline is still due, and the next time entry would fail in the same way.
+      long deadline = control.applyWithoutTimer(time);
+      table.rows.put(
+          TIMER_ROW,
+          ByteBuffer.allocate(2 * Long.BYTES)
+              .putLong(deadline)
+              .putLong(control.time + TIMER_PAUSE_MILLIS)
+              .array());
+    }
+    return Applied.rejected(skipped, index, null);
+  }
+
+  /** When {@code onTime} is due for the machine's next deadline. */
+  long postpone(long deadline) {
+    byte[] row = deadline == MachineControl.NO_DEADLINE ? null : table.rows.get(TIMER_ROW);
+    return row != null && SessionRows.longAt(row, 0) == deadline
+        ? Math.max(deadline, SessionRows.longAt(row, Long.BYTES))
+        : deadline;
+  }
+
+  @Override
+  public long takeFailedIndex() {
+    long index = failedIndex;
+    failedIndex = 0;
+    return index;
+  }
+
+  @Override
+  public @Nullable String describe(byte[] entry) {
+    Operation operation = decodeOrNull(entry);
+    if (operation instanceof Operation.Time) {
+      return "a time entry, which calls onTime";
+    }
+    if (operation instanceof Operation.Command command) {
+      try {
+        return String.valueOf(commands.decode(command.payload()));
+      } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
+        return inHex(command.payload());
+      }
+    }
+    // The other kinds fail only on a member that is incompatible with its group.
+    return operation == null ? inHex(entry) : null;
+  }
+
+  private static String inHex(byte[] bytes) {
+    int shown = Math.min(bytes.length, SHOWN_BYTES);
+    return "%s bytes: %s%s"
+        .formatted(
+            bytes.length,
+            HexFormat.of().formatHex(bytes, 0, shown),
+            shown < bytes.length ? "..." : "");
+  }
+
+  @Override
+  public byte[] replacement(SkipId id, byte[] entry) {
+    return Operation.CODEC.encode(new Operation.Skip(false, id, entry));
+  }
+
+  @Override
+  public byte[] decisionEntry(SkipId id) {
+    return Operation.CODEC.encode(new Operation.Skip(true, id, new byte[0]));
+  }
+
+  @Override
+  public @Nullable SkipId decisionIn(byte[] entry) {
+    return entry.length > 1
+            && entry[1] == Operation.Skip.KIND
+            && decodeOrNull(entry) instanceof Operation.Skip skip
+            && skip.isDecision()
+        ? skip.id()
+        : null;
+  }
+
+  @Override
+  public boolean hasSkipped(SkipId id) {
+    return table.rows.get(rowOf(id)) != null;
+  }
+
+  private static byte[] rowOf(SkipId id) {
+    return ByteBuffer.allocate(1 + 3 * Long.BYTES)
+        .put(SessionRows.SKIPPED)
+        .putLong(id.founding())
+        .putLong(id.term())
+        .putLong(id.index())
+        .array();
+  }
+
+  private static @Nullable Operation decodeOrNull(byte[] entry) {
+    try {
+      return Operation.CODEC.decode(entry);
+    } catch (IOException e) {
+      return null;
+    }
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.spi;
+
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the host halt at an entry that a typed state machine cannot apply, and skip it. The typed
+ * machines implement it; see {@link MachineControl#skipper}.
+ *
+ * <p><b>Threads.</b> The one that applies commands, unless a method says otherwise.
+ */
+@NullMarked
+public interface EntrySkipper {
+  /** The {@linkplain #takeFailedIndex failed index} if the batch as a whole could not be stored. */
+  long WHOLE_BATCH = -1;
+
+  /**
+   * The index at which {@code apply} has just thrown, or {@link #WHOLE_BATCH}; 0 if no entry is to
+   * blame, and at a second call.
+   */
+  long takeFailedIndex();
+
+  /** The entry as text of any length, for the operator; null if its kind cannot be skipped. */
+  @Nullable String describe(byte[] entry);
+
+  /** The command to apply in place of a skipped entry. It is never written to the log. */
+  byte[] replacement(SkipId id, byte[] entry);
+
+  /**
+   * The command that records the decision to skip an entry. It fails to apply to a state that has
+   * not skipped that entry. For any thread.
+   */
+  byte[] decisionEntry(SkipId id);
+
+  /** What a {@link #decisionEntry} has decided; null for any other entry. For any thread. */
+  @Nullable SkipId decisionIn(byte[] entry);
+
+  /** Whether the state includes the {@link #replacement} of this entry. */
+  boolean hasSkipped(SkipId id);
+}
