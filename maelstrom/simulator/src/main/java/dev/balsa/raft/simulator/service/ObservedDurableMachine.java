@@ -118,9 +118,15 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   }
 
   @Override
+  public void verifyCheckpoint(Path directory) throws IOException {
+    run("verifyCheckpoint", () -> machine.verifyCheckpoint(directory));
+  }
+
+  @Override
   public void install(Path directory, long index) throws IOException {
-    FileImage before = begin(Step.INSTALL);
+    // First: the host records an installation even if it could not checkpoint the old database.
     files.onInstalling();
+    FileImage before = begin(Step.INSTALL);
     shared.trace.note("install", member.id(), index, index);
     run("install", () -> machine.install(directory, index));
     end(Step.INSTALL, before);

@@ -115,10 +115,21 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
   }
 
   @Override
+  public void verifyCheckpoint(Path directory) throws IOException {
+    try {
+      database.verifyCheckpoint(directory);
+    } catch (IOException e) {
+      process.onFailure("cannot verify a checkpoint of shard " + shard, e);
+      throw e;
+    }
+  }
+
+  @Override
   public void install(Path directory, long index) throws IOException {
-    FileImage before = begin(DatabaseFiles.Step.INSTALL);
-    // After a crash the host repeats the installation on an empty database.
+    // After a crash the host repeats the installation on an empty database. It has recorded that
+    // even if the process has died in the checkpoint of the old one.
     process.server.flushed.remove(shard);
+    FileImage before = begin(DatabaseFiles.Step.INSTALL);
     database.install(directory, index);
     end(before);
     applied = checker.lastEntryUpTo(index);
