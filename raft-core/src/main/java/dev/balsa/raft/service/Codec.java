@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shapes;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -65,6 +68,34 @@ public interface Codec<T> {
   }
 
   /**
+   * Describes the records of a derived codec, in at most 256 KiB, for another process's {@link
+   * #findMisreadRecord}. Empty for any other codec.
+   */
+  default byte[] describeRecords() {
+    Shapes shapes = Shapes.of(DerivedCodecs.shapeOf(this), Shape.OPAQUE, Shape.OPAQUE);
+    return shapes.equals(Shapes.NONE) || !shapes.isRecordable() ? new byte[0] : shapes.bytes();
+  }
+
+  /**
+   * Names a record that this codec and the described one would read differently without an error,
+   * because a component has moved or has another type.
+   *
+   * @throws IOException if the description is malformed or too large
+   */
+  default Optional<String> findMisreadRecord(byte[] description) throws IOException {
+    if (description.length > Shapes.MAX_BYTES) {
+      throw new IOException(
+          "a description of records may have %s bytes, but has %s; leave it out"
+              .formatted(Shapes.MAX_BYTES, description.length));
+    }
+    if (description.length == 0) {
+      return Optional.empty();
+    }
+    Shapes theirs = Shapes.read(new DataInputStream(new ArrayStreams.Input(description)));
+    return Optional.ofNullable(DerivedCodecs.shapeOf(this).misreading(theirs.commands()));
+  }
+
+  /**
    * Returns the value that {@link #encode} turned into these bytes.
    *
    * @throws IOException if they are malformed, too few or too many
@@ -103,7 +134,8 @@ public interface Codec<T> {
    * marked {@link Since}. From feature level 3, a member with any other change stops itself.
    *
    * @throws IllegalArgumentException if a type is unsupported, recursive, or in a module that does
-   *     not open its package; or if a component with {@code Since} is not trailing, or has no default
+   *     not open its package; or if a component with {@code Since} is not trailing, or has no
+   *     default
    */
   static <T> Codec<T> of(Class<T> type) {
     return DerivedCodecs.of(type);

@@ -143,18 +143,31 @@ final class RecordedSettings implements MachineControl.Settings {
     }
     GroupSettings now = current;
     boolean strict = now.isStrict() || all.stream().allMatch(Operation.Settings::isStrict);
-    List<List<Long>> schemas = all.stream().map(Operation.Settings::schemaSteps).distinct().toList();
+    List<List<Long>> schemas =
+        all.stream().map(Operation.Settings::schemaSteps).distinct().toList();
     List<Long> schema = schemas.size() == 1 ? schemas.get(0) : now.schemaSteps();
-    List<Shapes> stated = all.stream().map(this::usableShapes).distinct().toList();
-    boolean hasShapes =
-        includesShapes
-            && stated.size() == 1
-            && !stated.get(0).equals(shapes);
+    Shapes agreed =
+        includesShapes ? agreed(all.stream().map(this::usableShapes).distinct().toList()) : shapes;
+    boolean hasShapes = !agreed.equals(shapes);
     if (strict == now.isStrict() && schema.equals(now.schemaSteps()) && !hasShapes) {
       return null;
     }
     return Operation.CODEC.encode(
-        new Operation.Settings(strict, schema, hasShapes ? stated.get(0) : null));
+        new Operation.Settings(strict, schema, hasShapes ? agreed : null));
+  }
+
+  /** The shapes that may be recorded without locking out any member that has stated its own. */
+  private Shapes agreed(List<Shapes> stated) {
+    if (stated.size() == 1) {
+      return stated.get(0);
+    }
+    // A group that is created in the middle of a deploy still needs a guard for the older members.
+    for (Shapes base : shapes.equals(Shapes.NONE) ? stated : List.<Shapes>of()) {
+      if (stated.stream().allMatch(other -> other.isExtensionOf(base))) {
+        return base;
+      }
+    }
+    return shapes;
   }
 
   @Override

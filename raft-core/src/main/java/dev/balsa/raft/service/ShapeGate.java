@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
@@ -68,8 +70,9 @@ final class ShapeGate {
   /** The shapes may be in entries that this member has not applied yet. */
   private <T> CompletableFuture<T> afterCatchUp(
       RaftNode<?> node, Supplier<CompletableFuture<T>> next) {
-    CompletableFuture<Long> read = node.readIndex();
-    CompletableFuture<Long> turn = read.newIncompleteFuture();
+    CompletableFuture<Long> index = node.readIndex();
+    CompletableFuture<?> read = index.thenCompose(unused -> afterFirstPoll(node));
+    CompletableFuture<Long> turn = index.newIncompleteFuture();
     CompletableFuture<T> result = turn.thenCompose(unused -> next.get());
     Runnable proceed = () -> turn.complete(0L);
     synchronized (this) {
@@ -77,7 +80,7 @@ final class ShapeGate {
     }
     var unused =
         read.whenComplete(
-            (index, failure) -> {
+            (value, failure) -> {
               if (failure == null) {
                 drain();
               } else if (withdraw(proceed)) {
@@ -87,11 +90,39 @@ final class ShapeGate {
     return result;
   }
 
+  /**
+   * A new group may be about to record its shapes. Its leader holds all entries until then, so one
+   * without any effect shows when the decision is applied.
+   */
+  private CompletableFuture<Boolean> afterFirstPoll(RaftNode<?> node) {
+    int level = node.status().membership().featureLevel();
+    if (!settings.isNewGroup() || level == 1 || level == 2) {
+      return CompletableFuture.completedFuture(true);
+    }
+    return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Close(0)))
+        .handle(
+            (applied, failure) -> {
+              if (failure != null) {
+                // The user's command was not proposed, so its outcome is known.
+                throw failure instanceof RefusedException refused
+                    ? refused
+                    : new RefusedException(
+                        new Refusal(
+                            Refusal.Reason.TIMED_OUT,
+                            node.status().leader(),
+                            "the new group has not recorded its settings yet; try again"));
+              }
+              return true;
+            });
+  }
+
   private synchronized boolean withdraw(Runnable attempt) {
     return waiting.remove(attempt);
   }
 
-  /** The gate opens only when none waits, so that a later command cannot overtake an earlier one. */
+  /**
+   * The gate opens only when none waits, so that a later command cannot overtake an earlier one.
+   */
   private void drain() {
     synchronized (this) {
       if (isDraining) {
@@ -120,7 +151,7 @@ final class ShapeGate {
   private @Nullable RejectedException rejection(Shape codec, Object command) {
     Shapes recorded = settings.shapes();
     Comparison known = last;
-    if (known.codec != codec || known.recorded != recorded) {
+    if (known.recorded != recorded || (known.codec != codec && !known.codec.equals(codec))) {
       known = new Comparison(codec, recorded);
       last = known;
     }

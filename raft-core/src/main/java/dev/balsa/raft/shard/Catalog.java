@@ -42,8 +42,16 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   private final int supportedVersion;
 
   Catalog(int supportedVersion) {
-    super(Change.CODEC, Codec.of(Change.Outcome.class), Codec.of(State.class));
+    super(
+        opaque(Change.CODEC),
+        opaque(Codec.of(Change.Outcome.class)),
+        opaque(Codec.of(State.class)));
     this.supportedVersion = supportedVersion;
+  }
+
+  /** Records no shapes: these records follow the feature level, not the application version. */
+  private static <T> Codec<T> opaque(Codec<T> codec) {
+    return Codec.of(codec::write, codec::read);
   }
 
   @Override

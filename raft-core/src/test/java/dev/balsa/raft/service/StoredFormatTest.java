@@ -4,6 +4,8 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shapes;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -322,6 +324,36 @@ class StoredFormatTest {
     public void onTime(Instant now) {
       apply(now.toEpochMilli(), 0);
     }
+  }
+
+  enum E {
+    A
+  }
+
+  sealed interface S {}
+
+  record R(List<E> e, @Since(2) int i) implements S {}
+
+  @Test
+  void settingsAndShapesAreStoredInOneRowThatUsesNoSessionCapacity() throws IOException {
+    Shapes shapes =
+        Shapes.of(DerivedCodecs.shapeOf(Codec.of(S.class)), Shape.OPAQUE, Shape.OPAQUE).at(2);
+    String stored =
+        "00000002 04 000153 00000001 000152 00000001 03 000152 00000002"
+            + " 000165 00000001 02 00044c697374 00000001 0000 00000001"
+            + " 05 000145 00000001 000141 00000001 00 0000 00000000"
+            + " 000169 00000002 01 0007496e7465676572 00000000"
+            + " 00 0000 00000000 00 0000 00000000";
+    assertEntry(
+        new Operation.Settings(true, List.of(7L), null), "01 0c 01 00000001 0000000000000007");
+    assertEntry(new Operation.Settings(false, List.of(), shapes), "01 0c 00 00000000 " + stored);
+
+    Alarm machine = new Alarm(directory.resolve("db"));
+    Log log = new Log(machine);
+    log.apply(new Operation.Settings(true, List.of(7L), shapes));
+    log.apply(new Operation.Settings(false, List.of(), null));
+    assertThat(machine.committed.rows()).containsEntry("06", hex("01 0c 01 00000000 " + stored));
+    assertThat(machine.table.rows.bytes()).isZero();
   }
 
   @Test

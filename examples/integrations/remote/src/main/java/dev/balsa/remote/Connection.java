@@ -112,6 +112,11 @@ final class Connection implements StreamObserver<ResponseBatch> {
       int bytes = 0;
       while (canSend() && batch.getRequestsCount() < Wire.MAX_BATCH) {
         PendingCall call = unsent.element().call();
+        if (call.payloadBytes() > maxMessageBytes) {
+          call.request
+              .clearCommandRecords()
+              .clearResultRecords(); // a low limit must not prevent sessions
+        }
         int size = call.payloadBytes();
         if (call.result.isDone()) {
           unsent.remove(); // it may have been reported as refused, so it must never be sent

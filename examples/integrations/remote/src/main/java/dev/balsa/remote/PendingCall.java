@@ -29,7 +29,10 @@ final class PendingCall {
   }
 
   int payloadBytes() {
-    return request.getCommand().size() + request.getQuery().size();
+    return request.getCommand().size()
+        + request.getQuery().size()
+        + request.getCommandRecords().size()
+        + request.getResultRecords().size();
   }
 
   /**

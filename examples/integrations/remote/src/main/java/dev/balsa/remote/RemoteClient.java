@@ -7,6 +7,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
@@ -56,6 +57,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private static final int MAX_ROUTES = 65_536;
 
   private final Protocol<C, R, Q, A> protocol;
+  private final Request openSession;
   private final Hosts hosts;
   private final Duration timeout;
   private final Duration attemptTimeout;
@@ -68,6 +70,12 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   private RemoteClient(Builder builder, Protocol<C, R, Q, A> protocol) {
     this.protocol = Objects.requireNonNull(protocol, "protocol");
+    this.openSession =
+        Request.newBuilder()
+            .setOpenSession(Empty.getDefaultInstance())
+            .setCommandRecords(ByteString.copyFrom(protocol.commands().describeRecords()))
+            .setResultRecords(ByteString.copyFrom(protocol.results().describeRecords()))
+            .build();
     this.timeout = builder.timeout;
     this.attemptTimeout = builder.attemptTimeout;
     this.maxRequests = builder.maxRequests;
@@ -99,7 +107,11 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   public CompletableFuture<Indexed<R>> propose(long shard, C command) {
     return call(
         "INVALID_COMMAND",
-        () -> Request.newBuilder().setShard(shard).setCommand(encode(protocol.commands(), command)),
+        () ->
+            Request.newBuilder()
+                .setShard(shard)
+                .setCommand(encode(protocol.commands(), command))
+                .setComponentVersion(protocol.results().newestComponentVersion()),
         response -> new Indexed<>(response.getIndex(), decode(protocol.results(), response)));
   }
 
@@ -126,7 +138,10 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private CompletableFuture<A> read(Request.Builder request, Q query) {
     return call(
         "QUERY_FAILED",
-        () -> request.setQuery(encode(protocol.queries(), query)),
+        () ->
+            request
+                .setQuery(encode(protocol.queries(), query))
+                .setComponentVersion(protocol.answers().newestComponentVersion()),
         response -> decode(protocol.answers(), response));
   }
 
@@ -205,7 +220,8 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
       refuseAsClosed(call);
     } else {
       shards
-          .computeIfAbsent(call.request.getShard(), shard -> new ShardCalls(shard, hosts))
+          .computeIfAbsent(
+              call.request.getShard(), shard -> new ShardCalls(shard, hosts, openSession))
           .start(call);
     }
   }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
@@ -43,6 +42,7 @@ final class ShardCalls {
   private static final Set<String> REJECTED = Set.of("CONSTRAINT_VIOLATED", "DECLINED");
 
   private final long shard;
+  private final Request openSession;
   private final Hosts hosts;
   private final ShardRoute route;
 
@@ -65,8 +65,9 @@ final class ShardCalls {
   private boolean isOpening;
   private @Nullable Failure lastFailure;
 
-  ShardCalls(long shard, Hosts hosts) {
+  ShardCalls(long shard, Hosts hosts, Request openSession) {
     this.shard = shard;
+    this.openSession = openSession;
     this.hosts = hosts;
     this.route = new ShardRoute(hosts);
   }
@@ -84,9 +85,7 @@ final class ShardCalls {
   private void sendWaiting() {
     if (session == 0 && !isOpening && !waiting.isEmpty()) {
       isOpening = true;
-      start(
-          new PendingCall(
-              Request.newBuilder().setShard(shard).setOpenSession(Empty.getDefaultInstance())));
+      start(new PendingCall(openSession.toBuilder().setShard(shard)));
     }
     while (session != 0
         && !waiting.isEmpty()

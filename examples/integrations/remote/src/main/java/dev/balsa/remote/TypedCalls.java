@@ -12,6 +12,7 @@ import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -49,12 +50,15 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
               .thenApply(
                   applied ->
                       () ->
-                          withValue(node, protocol.results(), applied.value())
+                          withValue(node, request, protocol.results(), applied.value())
                               .setIndex(applied.index())
                               .setDuplicate(applied.isDuplicate()));
       case QUERY -> query(replica, request);
-      case OPEN_SESSION ->
-          client.openSession().thenApply(session -> () -> from(node).setSession(session.id()));
+      case OPEN_SESSION -> {
+        requireSameRecords(protocol.commands(), request.getCommandRecords());
+        requireSameRecords(protocol.results(), request.getResultRecords());
+        yield client.openSession().thenApply(session -> () -> from(node).setSession(session.id()));
+      }
       case CLOSE_SESSION ->
           client.closeSession(request.getCloseSession()).thenApply(none -> () -> from(node));
       case OPERATION_NOT_SET ->
@@ -88,7 +92,7 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
         () -> {
           try {
             A answer = handler.answer(replica.machine(), query);
-            return () -> withValue(replica.node(), protocol.answers(), answer);
+            return () -> withValue(replica.node(), request, protocol.answers(), answer);
           } catch (Exception e) {
             throw new RemoteRefusedException("QUERY_FAILED", e.toString());
           }
@@ -102,10 +106,28 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     return Response.newBuilder().setLeader(groups.otherLeader(node));
   }
 
-  private <T> Response.Builder withValue(RaftNode<?> node, Codec<T> codec, @Nullable T value) {
+  private <T> Response.Builder withValue(
+      RaftNode<?> node, Request request, Codec<T> codec, @Nullable T value) {
+    // A client with older records could not decode the later components.
+    int version = Math.max(1, request.getComponentVersion());
     return value == null
         ? from(node)
-        : from(node).setValue(ByteString.copyFrom(codec.encode(value)));
+        : from(node).setValue(ByteString.copyFrom(codec.encodeForVersion(value, version)));
+  }
+
+  /** Swapped components decode without an error, and the command would do something else. */
+  private static void requireSameRecords(Codec<?> codec, ByteString description) {
+    Optional<String> misread;
+    try {
+      misread = codec.findMisreadRecord(description.toByteArray());
+    } catch (IOException e) {
+      throw new RemoteRefusedException("INVALID", "the client's records cannot be read: " + e);
+    }
+    if (misread.isPresent()) {
+      throw new RemoteRefusedException(
+          "INVALID_COMMAND",
+          "the client's %s on the server; use the service's records".formatted(misread.get()));
+    }
   }
 
   private static <T> T decode(Codec<T> codec, ByteString bytes, String reason) {

@@ -151,6 +151,7 @@ public final class SettingsRecorder implements GroupPart {
     if (!(message instanceof Propose forwarded) || (held.isEmpty() && !mustHold())) {
       return false;
     }
+    heldBytes = held.isEmpty() ? 0 : heldBytes;
     if (heldBytes < MAX_HELD_BYTES) {
       held.add(forwarded);
       heldBytes += Entry.OVERHEAD_BYTES;
@@ -196,7 +197,6 @@ public final class SettingsRecorder implements GroupPart {
     if ((holdsOwn || !held.isEmpty()) && !mustHold()) {
       List<Propose> released = List.copyOf(held);
       held.clear();
-      heldBytes = 0;
       holdsOwn = false;
       released.forEach(hooks.deliver);
       hooks.releaseProposals.run();
@@ -249,14 +249,17 @@ public final class SettingsRecorder implements GroupPart {
     // A member that is down may run other code. Only a group without data does not wait for it.
     boolean mayDecide =
         isComplete || (settings.isNewGroup() && 2 * voters > members.voters().size());
-    settings.outliers(answers, members.members().size()).forEach(checks::send);
+    Map<Long, byte[]> outliers = settings.outliers(answers, members.members().size());
+    outliers.forEach(checks::send);
+    // The other members would misread their commands, or stop at them.
+    held.removeIf(forwarded -> outliers.containsKey(forwarded.from()));
     byte[] entry =
         mayDecide ? settings.entry(answers.values(), isComplete && !areShapesTooLarge) : null;
     if (group.isOut() || (entry != null && !append(entry) && !isOverdue)) {
       return; // the next iteration tries again
     }
     stop();
-    holdEndsAt = 0;
+    holdEndsAt = mayDecide ? 0 : holdEndsAt;
     dueAt = group.ticks() + (long) pauseTimeouts * context.options.electionTicks();
     pauseTimeouts = Math.min(2 * pauseTimeouts, MAX_PAUSE_TIMEOUTS);
   }

@@ -24,7 +24,10 @@ public record Shape(Kind kind, String name, List<Part> parts) {
   /** Bounds the stack that reading a peer's bytes needs. */
   static final int MAX_DEPTH = 100;
 
-  /** The ordinals are stored. */
+  private static final List<Kind> KINDS =
+      List.of(Kind.OPAQUE, Kind.SCALAR, Kind.CONTAINER, Kind.RECORD, Kind.SEALED, Kind.ENUM);
+
+  /** Stored as the position in {@link #KINDS}. */
   public enum Kind {
     OPAQUE,
     SCALAR,
@@ -90,8 +93,7 @@ public record Shape(Kind kind, String name, List<Part> parts) {
     String conflict = kind == Kind.RECORD ? componentConflict(recorded, version) : null;
     for (int i = 0; conflict == null && i < recorded.parts.size(); i++) {
       Part old = recorded.parts.get(i);
-      boolean isByName = kind == Kind.SEALED || kind == Kind.ENUM;
-      Part own = isByName ? part(old.name) : i < parts.size() ? parts.get(i) : null;
+      Part own = counterpart(i, old.name);
       conflict =
           own == null
               ? "%s lacks %s".formatted(name, old.name)
@@ -109,8 +111,7 @@ public record Shape(Kind kind, String name, List<Part> parts) {
       if (old == null) {
         problem =
             own.since > version ? null : "has gained a component without @Since above " + version;
-      } else if (!own.name.equals(old.name)
-          && (recorded.part(own.name) != null || part(old.name) != null)) {
+      } else if (hasMoved(i, recorded)) {
         problem = "has moved a component";
       } else if (own.since != old.since) {
         problem = "has changed the @Since of " + own.name;
@@ -121,14 +122,54 @@ public record Shape(Kind kind, String name, List<Part> parts) {
         : "%s %s; the group has %s".formatted(declaration(), problem, recorded.declaration());
   }
 
+  private boolean hasMoved(int position, Shape other) {
+    String own = parts.get(position).name;
+    String theirs = other.parts.get(position).name;
+    return !own.equals(theirs) && (other.part(own) != null || part(theirs) != null);
+  }
+
+  /**
+   * A record that the two shapes may decode differently without an error; null if there is none.
+   * What only one of them has does not count, since decoding it fails.
+   */
+  public @Nullable String misreading(Shape other) {
+    String found = null;
+    for (int i = 0; found == null && kind == other.kind && i < parts.size(); i++) {
+      Part own = parts.get(i);
+      Part theirs = other.counterpart(i, own.name);
+      if (theirs != null) {
+        found =
+            kind == Kind.RECORD && (hasMoved(i, other) || own.shape.isOtherScalar(theirs.shape))
+                ? "%s differs from %s".formatted(other.declaration(), declaration())
+                : own.shape.misreading(theirs.shape);
+      }
+    }
+    return found;
+  }
+
+  /** Bytes can stand for a string or a number, which have a length too. */
+  private boolean isOtherScalar(Shape other) {
+    return kind == Kind.SCALAR
+        && other.kind == Kind.SCALAR
+        && !name.equals(other.name)
+        && !name.equals("byte[]")
+        && !other.name.equals("byte[]");
+  }
+
+  /** Subtypes and constants are encoded by name, all else by position. */
+  private @Nullable Part counterpart(int position, String partName) {
+    if (kind == Kind.SEALED || kind == Kind.ENUM) {
+      return part(partName);
+    }
+    return position < parts.size() ? parts.get(position) : null;
+  }
+
   private String typeName() {
-    return switch (kind) {
-      case CONTAINER ->
-          parts.stream()
-              .map(part -> part.shape.typeName())
-              .collect(Collectors.joining(", ", name + "<", ">"));
-      default -> name;
-    };
+    return kind != Kind.CONTAINER
+        ? name
+        : parts.stream()
+            .map(part -> part.shape.typeName())
+            .collect(Collectors.joining(", ", name + "<", ">"));
   }
 
   private String declaration() {
@@ -147,7 +188,7 @@ public record Shape(Kind kind, String name, List<Part> parts) {
   }
 
   void write(DataOutputStream out) throws IOException {
-    out.writeByte(kind.ordinal());
+    out.writeByte(KINDS.indexOf(kind));
     out.writeUTF(name);
     out.writeInt(parts.size());
     for (Part part : parts) {
@@ -159,7 +200,7 @@ public record Shape(Kind kind, String name, List<Part> parts) {
 
   static Shape read(DataInputStream in, int depth) throws IOException {
     int kind = in.readUnsignedByte();
-    if (kind >= Kind.values().length || depth > MAX_DEPTH) {
+    if (kind >= KINDS.size() || depth > MAX_DEPTH) {
       throw new IOException("a record shape has the kind %s at depth %s".formatted(kind, depth));
     }
     String name = readName(in);
@@ -167,7 +208,7 @@ public record Shape(Kind kind, String name, List<Part> parts) {
     for (int left = in.readInt(); left > 0; left--) {
       parts.add(new Part(readName(in), in.readInt(), read(in, depth + 1)));
     }
-    return new Shape(Kind.values()[kind], name, parts);
+    return new Shape(KINDS.get(kind), name, parts);
   }
 
   private static String readName(DataInputStream in) throws IOException {

@@ -50,6 +50,14 @@ public record Shapes(int version, Shape commands, Shape results, Shape state) {
     return null;
   }
 
+  /** Whether the same codecs are derived, and these shapes have no conflict with those. */
+  public boolean isExtensionOf(Shapes base) {
+    return commands.kind() == base.commands.kind()
+        && results.kind() == base.results.kind()
+        && state.kind() == base.state.kind()
+        && conflictWith(base) == null;
+  }
+
   public boolean isRecordable() {
     return roots().stream().allMatch(root -> root.depth() <= Shape.MAX_DEPTH)
         && bytes().length <= MAX_BYTES;

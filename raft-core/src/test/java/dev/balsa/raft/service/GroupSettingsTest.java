@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import static dev.balsa.raft.service.Deployment.IDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.service.Deployment.Release;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class GroupSettingsTest {
+  private static final Release PLAIN = Release.of(String.class);
+  private static final Release STRICT = PLAIN.strict(7L);
+  private static final GroupSettings RECORDED = new GroupSettings(true, true, List.of(7L));
+
+  @Test
+  void aGroupWithNothingToStateLogsNothing() {
+    Deployment group = Deployment.of(PLAIN);
+    assertThat(group.propose(1, "a")).isEqualTo("false []");
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
+  }
+
+  @Test
+  void theFirstCommandsOfANewClusterRunUnderTheSettings() {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, STRICT));
+    var early = IDS.stream().map(id -> group.client(id).propose("a")).toList();
+    early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
+  }
+
+  @Test
+  void aGroupCreatedWhileAHostIsDownIsStrictFromItsFirstCommand() {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, STRICT, false));
+    group.run(5_000);
+    group.crash(3);
+    group.startGroup(1, STRICT);
+    group.startGroup(2, STRICT);
+    var early = List.of(group.client(1).propose("a"), group.client(2).propose("b"));
+    early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
+  }
+
+  @Test
+  void belowLevelThreeNothingIsLoggedUntilTheRaise() {
+    Deployment group = new Deployment();
+    group.level = 2;
+    IDS.forEach(id -> group.start(id, STRICT));
+    assertThat(group.propose(1, "a")).isEqualTo("false []");
+    group.level = 3;
+    IDS.forEach(id -> group.deploy(id, STRICT));
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
+    group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
+    group.run(300);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aRollingDeployIsLoggedOnlyAfterItsLastMember(int offsetFromLeader) {
+    Deployment group = Deployment.of(PLAIN);
+    group.propose(1, "a");
+    long first = (group.leader() + offsetFromLeader - 1) % 3 + 1;
+    long second = first % 3 + 1;
+    long last = second % 3 + 1;
+    group.deploy(first, STRICT);
+    group.deploy(second, STRICT);
+    group.crash(last);
+    group.run(70_000);
+    assertThat(group.propose(first, "b")).isEqualTo("false []");
+    group.start(last, STRICT);
+    group.run(1_500);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
+
+    IDS.forEach(id -> group.deploy(id, new Release(PLAIN.commands(), 1, false, List.of(7L, 8L))));
+    assertThat(group.propose(1, "c")).isEqualTo("true [7, 8]");
+  }
+
+  @Test
+  void aCanaryThatLeadsNeitherWakesTheGroupNorDelaysCommands() {
+    Deployment group = Deployment.of(PLAIN);
+    group.propose(1, "a");
+    group.deploy(3, STRICT);
+    if (group.leader() != 3) {
+      group.await(group.nodes.get(group.leader()).transferLeadership(3));
+    }
+    long before = group.millis;
+    assertThat(group.propose(3, "b")).isEqualTo("false []");
+    assertThat(group.millis).isEqualTo(before);
+
+    group.run(20_000);
+    var metrics = group.hosts.get(3L).metrics();
+    long wakeUps = metrics.groupWakeUps.value();
+    group.run(70_000);
+    assertThat(metrics.groupWakeUps.value()).isEqualTo(wakeUps);
+    group.propose(3, "c");
+    assertThat(metrics.groupWakeUps.value()).isEqualTo(wakeUps + 1);
+  }
+}
