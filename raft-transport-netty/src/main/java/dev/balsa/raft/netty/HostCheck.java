@@ -61,8 +61,7 @@ final class HostCheck extends X509ExtendedTrustManager {
   public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
     chains.checkClientTrusted(chain, type, engine);
-    // An invalid session gets no ticket. A resumed one would skip these checks, and so outlive the
-    // revocation of its certificate.
+    // An invalid session gets no ticket, which no later connection could use anyway.
     engine.getHandshakeSession().invalidate();
   }
 

@@ -32,7 +32,7 @@ final class PeerTls {
   /** TLS 1.3 alone: both sides are ours, and it knows no renegotiation. */
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
-  private final SSLContext context;
+  private final Certificates certificates;
   private final Executor tasks;
   private final boolean checksClientHost;
 
@@ -45,26 +45,32 @@ final class PeerTls {
     NettyVersions.requireFitForTls();
     this.tasks = tasks;
     this.checksClientHost = certificates.checksClientHost();
+    this.certificates = certificates;
+  }
+
+  /**
+   * A context for one connection. With a shared one a session could be resumed, in either
+   * direction, and its certificate would outlive its revocation, its expiry and the removal of its
+   * CA.
+   */
+  private SSLContext newContext() {
     try {
-      context = SSLContext.getInstance("TLS");
+      SSLContext context = SSLContext.getInstance("TLS");
       context.init(
           new KeyManager[] {certificates.keyManager()},
           new TrustManager[] {
             new HostCheck(certificates.trustManager(), certificates.authenticatesPeers())
           },
           null);
+      return context;
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this JVM has no TLS", e);
     }
-    // Who takes up an old session is not judged again: a certificate whose authority is believed no
-    // more would be good for another day.
-    context.getServerSessionContext().setSessionTimeout(1);
-    context.getClientSessionContext().setSessionTimeout(1);
   }
 
   /** For a connection that was made to us. */
   SslHandler accepting() {
-    SSLEngine engine = context.createSSLEngine();
+    SSLEngine engine = newContext().createSSLEngine();
     engine.setUseClientMode(false);
     SSLParameters parameters = engine.getSSLParameters();
     parameters.setProtocols(PROTOCOLS);
@@ -75,7 +81,8 @@ final class PeerTls {
 
   /** For a connection that we make: whoever answers has a certificate for this host. */
   SslHandler dialling(Address address) {
-    SSLEngine engine = context.createSSLEngine(Hosts.canonical(address.host()), address.port());
+    SSLEngine engine =
+        newContext().createSSLEngine(Hosts.canonical(address.host()), address.port());
     engine.setUseClientMode(true);
     engine.setSSLParameters(dialling(engine.getSSLParameters()));
     return handler(engine);
@@ -85,7 +92,7 @@ final class PeerTls {
   Socket dialling(Socket connected, Address address) throws IOException {
     SSLSocket socket =
         (SSLSocket)
-            context
+            newContext()
                 .getSocketFactory()
                 .createSocket(connected, Hosts.canonical(address.host()), address.port(), true);
     socket.setSSLParameters(dialling(socket.getSSLParameters()));

@@ -32,6 +32,10 @@ final class TestAuthority {
     }
   }
 
+  String pem() {
+    return own.getCertificatePEM();
+  }
+
   X509Bundle issue(CertificateBuilder what) {
     try {
       return what.buildIssuedBy(own);

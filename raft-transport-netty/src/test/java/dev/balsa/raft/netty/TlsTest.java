@@ -8,13 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.contract.RecordingListener.Refused;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.netty.address.Address;
 import dev.balsa.raft.netty.address.CertificateHosts;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import io.netty.pkitesting.CertificateBuilder;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -22,8 +27,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterEach;
@@ -182,6 +189,46 @@ class TlsTest {
       }
     }
     assertThat(created).as("a resumed session keeps its creation time").doesNotHaveDuplicates();
+  }
+
+  /** An earlier release, or whoever holds a revoked key, may issue tickets. */
+  @Test
+  void aDialledPeerIsCheckedAgainAlthoughItIssuesTickets() throws Exception {
+    Certificates theirs = authority.certificates("127.0.0.1");
+    SSLContext context = SSLContext.getInstance("TLS");
+    context.init(new KeyManager[] {theirs.keyManager()}, null, null);
+    Path trusted = Files.writeString(directory.resolve("trusted"), authority.pem());
+    PeerTls tls =
+        new PeerTls(authority.builder("127.0.0.2").authorities(trusted).build(), Runnable::run);
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    try (ServerSocket server =
+        context.getServerSocketFactory().createServerSocket(0, 8, loopback)) {
+      new Thread(() -> greet(server)).start();
+      int port = server.getLocalPort();
+      Callable<Integer> dial =
+          () -> {
+            try (Socket socket =
+                tls.dialling(new Socket(loopback, port), new Address("127.0.0.1", port))) {
+              return socket.getInputStream().read();
+            }
+          };
+      assertThat(dial.call()).isEqualTo(7);
+      assertThat(dial.call()).isEqualTo(7);
+
+      Files.writeString(trusted, "Another CA\n" + new TestAuthority(directory).pem());
+
+      assertThatThrownBy(dial::call).isInstanceOf(SSLHandshakeException.class);
+    }
+  }
+
+  private static void greet(ServerSocket server) {
+    while (!server.isClosed()) {
+      try (Socket socket = server.accept()) {
+        socket.getOutputStream().write(7);
+      } catch (IOException e) {
+        // the client has refused it, or the server is closed
+      }
+    }
   }
 
   private void nobodyIsHeard() {

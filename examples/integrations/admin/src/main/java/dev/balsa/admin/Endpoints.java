@@ -4,10 +4,8 @@ package dev.balsa.admin;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
-import io.grpc.ChannelCredentials;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
-import io.grpc.TlsChannelCredentials;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.util.NetUtil;
 import java.io.IOException;
@@ -88,7 +86,7 @@ final class Endpoints {
           "an endpoint must be HOST:PORT with a port up to 65535, but is '" + address + "'");
     }
     String host = parts.group(1) != null ? parts.group(1) : parts.group(2);
-    return NettyChannelBuilder.forAddress(host, Integer.parseInt(parts.group(3)), credentials(host))
+    return secure(NettyChannelBuilder.forAddress(host, Integer.parseInt(parts.group(3))), host)
         .disableRetry()
         .proxyDetector(any -> null)
         .keepAliveTime(20, TimeUnit.SECONDS)
@@ -96,7 +94,7 @@ final class Endpoints {
         .build();
   }
 
-  private ChannelCredentials credentials(String host) {
+  private NettyChannelBuilder secure(NettyChannelBuilder channel, String host) {
     if (authorities == null && certificate == null && key == null) {
       InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
       if (!isPlaintext
@@ -106,7 +104,7 @@ final class Endpoints {
         throw new IllegalArgumentException(
             host + " is not a loopback address; pass --cacert, --cert and --key, or --plaintext");
       }
-      return InsecureChannelCredentials.create();
+      return channel.usePlaintext();
     }
     if (authorities == null || certificate == null || key == null || isPlaintext) {
       throw new IllegalArgumentException(
@@ -114,10 +112,12 @@ final class Endpoints {
     }
     try {
       Certificates tls = Certificates.of(certificate, key, authorities);
-      return TlsChannelCredentials.newBuilder()
-          .keyManager(tls.keyManager())
-          .trustManager(tls.trustManager())
-          .build();
+      return channel.sslContext(
+          new FullHandshakes(
+              GrpcSslContexts.forClient()
+                      .keyManager(tls.keyManager())
+                      .trustManager(tls.trustManager())
+                  ::build));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot use --cacert, --cert and --key: " + e, e);
     }

@@ -69,6 +69,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   void open(ChannelCredentials credentials) {
     try {
       InetSocketAddress target = Wire.address(address);
+      // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
           NettyChannelBuilder.forAddress(target.getHostString(), target.getPort(), credentials)
               .eventLoopGroup(hosts.loop)

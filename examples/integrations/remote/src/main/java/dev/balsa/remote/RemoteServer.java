@@ -6,12 +6,12 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.StateMachine;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
-import io.grpc.ServerCredentials;
-import io.grpc.TlsServerCredentials;
+import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManager;
@@ -131,7 +132,7 @@ public final class RemoteServer implements AutoCloseable {
     private final LocalGroups groups;
     private final @Nullable TypedCalls<?, ?, ?, ?, ?> calls;
     private String bind = "127.0.0.1:0";
-    private @Nullable ServerCredentials tls;
+    private FullHandshakes.@Nullable Factory tls;
     private boolean isPlaintext;
     private Authorizer authorizer = Authorizer.NO_ADMINS;
     private int maxMessageBytes = 4 << 20;
@@ -155,6 +156,7 @@ public final class RemoteServer implements AutoCloseable {
 
     /**
      * Uses mutual TLS. The transport's {@code Certificates} provides both managers from PEM files.
+     * Sessions are never resumed, so the trust manager is asked for every connection.
      *
      * @param clients trusts the clients' CA. The members must not trust that CA, or a client could
      *     act as one
@@ -162,12 +164,23 @@ public final class RemoteServer implements AutoCloseable {
     public Builder tls(KeyManager keys, TrustManager clients) {
       // With null, the JVM would trust its public CAs.
       Objects.requireNonNull(clients, "the trust manager is null");
+      Objects.requireNonNull(keys, "keys");
+      return reloadingTls(() -> keys, () -> clients);
+    }
+
+    /**
+     * The same with managers that can be replaced while the server runs. Both suppliers are called
+     * for each connection, on the server's threads, and must neither block nor return null.
+     */
+    public Builder reloadingTls(Supplier<KeyManager> keys, Supplier<TrustManager> clients) {
+      Objects.requireNonNull(keys, "keys");
+      Objects.requireNonNull(clients, "clients");
       tls =
-          TlsServerCredentials.newBuilder()
-              .keyManager(Objects.requireNonNull(keys, "keys"))
-              .trustManager(clients)
-              .clientAuth(TlsServerCredentials.ClientAuth.REQUIRE)
-              .build();
+          () ->
+              GrpcSslContexts.configure(SslContextBuilder.forServer(keys.get()))
+                  .trustManager(Objects.requireNonNull(clients.get(), "the trust manager is null"))
+                  .clientAuth(ClientAuth.REQUIRE)
+                  .build();
       return this;
     }
 
@@ -221,9 +234,10 @@ public final class RemoteServer implements AutoCloseable {
       InetAddress ip = InetAddress.getByName(given.getHostString());
       Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
       NettyServerBuilder server =
-          NettyServerBuilder.forAddress(
-              new InetSocketAddress(ip, given.getPort()),
-              tls != null ? tls : InsecureServerCredentials.create());
+          NettyServerBuilder.forAddress(new InetSocketAddress(ip, given.getPort()));
+      if (tls != null) {
+        server.sslContext(new FullHandshakes(tls));
+      }
       EventLoopGroup loops =
           Wire.loops(
               "balsa-remote-server",

@@ -30,7 +30,7 @@ import org.springframework.core.NestedExceptionUtils;
 final class HostFactory {
   final NettyTransport transport;
   final ObservedLog log;
-  final @Nullable TlsBundle tls;
+  final @Nullable PortTls tls;
   private final Path directory;
   private final BalsaProperties properties;
   private final RaftHostBuilder host = RaftHost.builder();
@@ -74,7 +74,7 @@ final class HostFactory {
     tls =
         bundle == null
             ? null
-            : naming("balsa.peer.ssl-bundle", () -> TlsBundle.load(bundles.get(), bundle));
+            : naming("balsa.peer.ssl-bundle", () -> PortTls.load(bundles.get(), bundle));
     bindProperty = peer.bind() == null ? "balsa.members" : "balsa.peer.bind";
     NettyTransport.Builder network = network(peer, founders.addresses().get(id));
     customizers.forEach(customizer -> customizer.transport(network));
@@ -137,16 +137,14 @@ final class HostFactory {
           "balsa.peer.bind", "is not set; with balsa.join, name the host:port to listen on");
     }
     NettyTransport.Builder network = NettyTransport.builder().bind(bind);
-    TlsBundle bundle = tls;
+    PortTls bundle = tls;
     if (bundle != null) {
       require(
           !peer.plaintext(),
           "balsa.peer.plaintext",
           "contradicts balsa.peer.ssl-bundle; remove one");
       network.tls(
-          naming(
-              "balsa.peer.ssl-bundle",
-              () -> bundle.toCertificates(directory.resolve("peer-ca.pem"))));
+          naming("balsa.peer.ssl-bundle", () -> bundle.forPeers(directory.resolve("peer-ca.pem"))));
     } else if (peer.plaintext()) {
       network.plaintext();
     }

@@ -22,7 +22,7 @@ final class RemoteFactory {
   final @Nullable String advertised;
 
   private final BalsaProperties.Remote remote;
-  private final @Nullable TlsBundle tls;
+  private final @Nullable PortTls tls;
   private final List<BalsaCustomizer> customizers;
 
   RemoteFactory(
@@ -52,7 +52,7 @@ final class RemoteFactory {
     tls =
         bundle == null
             ? null
-            : naming("balsa.remote.ssl-bundle", () -> TlsBundle.load(bundles.get(), bundle));
+            : naming("balsa.remote.ssl-bundle", () -> PortTls.load(bundles.get(), bundle));
     require(
         tls == null || !remote.plaintext(),
         "balsa.remote.plaintext",
@@ -67,7 +67,7 @@ final class RemoteFactory {
         "names certificates, so it needs balsa.remote.ssl-bundle");
     // A client's certificate must never pass as a member's.
     require(
-        tls == null || host.tls == null || !tls.sharesAuthorityWith(host.tls),
+        tls == null || host.tls == null || tls.separateFrom(host.tls),
         "balsa.remote.ssl-bundle",
         "trusts a CA of balsa.peer.ssl-bundle, so a client could act as a member; use two CAs");
     String bind = remote.bind();
@@ -113,8 +113,7 @@ final class RemoteFactory {
             ? Authorizer.ALLOW_ALL
             : Authorizer.admins(Set.copyOf(remote.admins())));
     if (tls != null) {
-      var managers = tls.bundle().getManagers();
-      server.tls(managers.getKeyManagerFactory(), managers.getTrustManagerFactory());
+      tls.secure(server);
     } else if (remote.plaintext()) {
       server.plaintext();
     }

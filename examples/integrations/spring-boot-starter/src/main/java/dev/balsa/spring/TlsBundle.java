@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import dev.balsa.raft.netty.tls.Certificates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -19,18 +19,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
-import org.springframework.boot.ssl.SslBundles;
 
 /** An SSL bundle that is fit for mutual TLS. */
 @NullMarked
 record TlsBundle(SslBundle bundle, String alias, List<X509Certificate> authorities) {
-  private static final Logger LOG = LoggerFactory.getLogger(TlsBundle.class);
-
-  static TlsBundle load(SslBundles bundles, String name) throws GeneralSecurityException {
-    SslBundle bundle = bundles.getBundle(name);
+  static TlsBundle of(String name, SslBundle bundle) throws GeneralSecurityException {
     // Without a trust store, a certificate from any public CA would be accepted.
     if (bundle.getStores().getTrustStore() == null) {
       throw unfit(name, "has no truststore; add one with the CAs to trust");
@@ -55,9 +49,6 @@ record TlsBundle(SslBundle bundle, String alias, List<X509Certificate> authoriti
               + aliases
               + "; set its keystore and key.alias");
     }
-    bundles.addBundleUpdateHandler(
-        name,
-        updated -> LOG.warn("SSL bundle '{}' has changed; restart for Balsa to use it", name));
     X509TrustManager trust = (X509TrustManager) bundle.getManagers().getTrustManagers()[0];
     return new TlsBundle(bundle, aliases.get(0), List.of(trust.getAcceptedIssuers()));
   }
@@ -78,7 +69,7 @@ record TlsBundle(SslBundle bundle, String alias, List<X509Certificate> authoriti
   /**
    * The transport reads CAs only from a file, so they are written there. The key stays in memory.
    */
-  Certificates toCertificates(Path caFile) throws GeneralSecurityException, IOException {
+  void writeAuthorities(Path caFile) throws GeneralSecurityException, IOException {
     StringBuilder pem = new StringBuilder();
     for (X509Certificate authority : authorities) {
       pem.append("-----BEGIN CERTIFICATE-----\n")
@@ -89,16 +80,26 @@ record TlsBundle(SslBundle bundle, String alias, List<X509Certificate> authoriti
     // An unchanged file is left alone, so that a member can restart on a full disk.
     if (!Files.exists(caFile)
         || !Files.readString(caFile, StandardCharsets.ISO_8859_1).contentEquals(pem)) {
-      Files.writeString(caFile, pem);
+      // A handshake may read the file at any time.
+      Path next = Files.writeString(caFile.resolveSibling(caFile.getFileName() + ".tmp"), pem);
+      Files.move(next, caFile, StandardCopyOption.ATOMIC_MOVE);
     }
-    KeyStore keys = bundle.getStores().getKeyStore();
+  }
+
+  PrivateKey key() throws GeneralSecurityException {
     String password =
         Optional.ofNullable(bundle.getKey().getPassword())
             .orElse(bundle.getStores().getKeyStorePassword());
-    PrivateKey key =
-        (PrivateKey) keys.getKey(alias, password == null ? null : password.toCharArray());
-    List<X509Certificate> chain =
-        Stream.of(keys.getCertificateChain(alias)).map(X509Certificate.class::cast).toList();
-    return Certificates.builder().identity(chain, key).authorities(caFile).build();
+    return (PrivateKey)
+        bundle
+            .getStores()
+            .getKeyStore()
+            .getKey(alias, password == null ? null : password.toCharArray());
+  }
+
+  List<X509Certificate> chain() throws GeneralSecurityException {
+    return Stream.of(bundle.getStores().getKeyStore().getCertificateChain(alias))
+        .map(X509Certificate.class::cast)
+        .toList();
   }
 }

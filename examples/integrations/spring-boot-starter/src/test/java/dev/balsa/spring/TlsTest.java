@@ -17,6 +17,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,7 +25,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.ssl.SslBundle;
+import org.springframework.boot.ssl.SslBundleRegistry;
+import org.springframework.boot.ssl.pem.PemSslStoreBundle;
+import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 
 class TlsTest extends Applications {
   private final X509Bundle membersCa = authority("members");
@@ -114,6 +121,66 @@ class TlsTest extends Applications {
 
     two.close();
     await(() -> !isReady(one));
+  }
+
+  @Test
+  void newConnectionsToBothPortsUseUpdatedBundles() throws Exception {
+    String peer = FreePorts.address();
+    String remote = FreePorts.address();
+    SslBundleRegistry registry =
+        start(
+                OneGroup.class,
+                bundles(
+                    "balsa.members=1=" + peer,
+                    "balsa.peer.ssl-bundle=peers",
+                    "balsa.remote.ssl-bundle=clients",
+                    "balsa.remote.bind=" + remote))
+            .getBean(SslBundleRegistry.class);
+    SSLContext oldMember = bundle(member, membersCa).createSslContext();
+    SSLContext oldClient = bundle(issue("alice", clientsCa), membersCa).createSslContext();
+    connect(oldMember, peer);
+    connect(oldClient, remote);
+
+    X509Bundle renewed = issue("renewed", membersCa);
+    registry.updateBundle("clients", bundle(renewed, membersCa));
+    assertThat(connect(oldClient, remote))
+        .as("after an update that shares a CA")
+        .isEqualTo("CN=member");
+
+    X509Bundle newMembers = authority("new members");
+    X509Bundle newClients = authority("new clients");
+    registry.updateBundle("peers", bundle(renewed, newMembers));
+    registry.updateBundle("clients", bundle(renewed, newClients));
+
+    assertThatThrownBy(() -> connect(oldMember, peer)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> connect(oldClient, remote)).isInstanceOf(IOException.class);
+    assertThat(connect(bundle(issue("m", newMembers), membersCa).createSslContext(), peer))
+        .isEqualTo("CN=renewed");
+    assertThat(connect(bundle(issue("c", newClients), membersCa).createSslContext(), remote))
+        .isEqualTo("CN=renewed");
+  }
+
+  private static SslBundle bundle(X509Bundle own, X509Bundle trusted) {
+    return SslBundle.of(
+        new PemSslStoreBundle(
+            PemSslStoreDetails.forCertificate(own.getCertificatePEM())
+                .withPrivateKey(own.getPrivateKeyPEM()),
+            PemSslStoreDetails.forCertificate(trusted.getCertificatePEM())));
+  }
+
+  /** Returns the server's name. Reading receives a session ticket, or the alert of a refusal. */
+  private static String connect(SSLContext client, String address) throws IOException {
+    int port = URI.create("//" + address).getPort();
+    try (SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("127.0.0.1", port)) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {"h2"});
+      socket.setSSLParameters(parameters);
+      socket
+          .getOutputStream()
+          .write("neither port's protocol starts so".getBytes(StandardCharsets.UTF_8));
+      socket.getInputStream().readNBytes(1);
+      return socket.getSession().getPeerPrincipal().getName();
+    }
   }
 
   @Test

@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The files may be replaced at any time: each handshake looks whether they have been, and takes
  * what is there. As long as they do not fit together, because only some have been replaced yet, or
- * cannot be read, what was read before stays in force, and a warning says so.
+ * cannot be read, what was read before stays in force, and a warning says so. A readable CA file
+ * applies even then.
  *
  * <p>May be used by any thread; reads files in the thread that asks.
  */
@@ -51,7 +52,7 @@ public final class Certificates {
     }
   }
 
-  private final Identity fixed;
+  private Identity fixed;
   private final Path certificate;
   private final Path key;
   private final Path clientCertificate;
@@ -136,12 +137,34 @@ public final class Certificates {
     }
   }
 
+  /**
+   * Replaces the identity that {@link CertificatesBuilder#identity(List, PrivateKey)} has set. New
+   * connections use it.
+   *
+   * @param chain the key's certificate, then any intermediate ones
+   * @throws IllegalStateException if the identity is read from files
+   */
+  public synchronized void replaceIdentity(List<X509Certificate> chain, PrivateKey key) {
+    if (fixed == null) {
+      throw new IllegalStateException(
+          "the identity is read from " + certificate + "; replace that file");
+    }
+    if (chain.isEmpty()) {
+      throw new IllegalArgumentException("the chain needs at least the key's certificate");
+    }
+    fixed = new Identity(Objects.requireNonNull(key, "key"), List.copyOf(chain));
+    stamps = null; // so that the next handshake loads it
+  }
+
   /** Proves who this process is, in any TLS of the JVM. */
   public X509ExtendedKeyManager keyManager() {
     return new Keys();
   }
 
-  /** Judges others' certificates, in any TLS of the JVM. */
+  /**
+   * Validates others' certificates, in any TLS of the JVM. The JVM does not ask it for a resumed
+   * session, so use a new {@code SSLContext} for each connection, as Balsa does.
+   */
   public X509ExtendedTrustManager trustManager() {
     return peerCheck;
   }
@@ -172,11 +195,26 @@ public final class Certificates {
       Loaded loaded = load(current.number + 1);
       former = current;
       current = loaded;
-      LOG.info("took over {}, valid until {}", certificate, loaded.expires);
+      LOG.info("took over {}, valid until {}", fixed != null ? fixed : certificate, loaded.expires);
     } catch (IOException e) {
       LOG.warn("{}; the former certificate stays in use, until {}", e.toString(), current.expires);
+      reloadAuthorities();
     }
     return current;
+  }
+
+  /** A rotation of the key that is stuck must not keep a removed CA trusted. */
+  private void reloadAuthorities() {
+    if (!authenticatesPeers || authorities == null) {
+      return;
+    }
+    try {
+      X509ExtendedTrustManager trust = trustManagerOf(authorities);
+      current =
+          new Loaded(current.number, current.keys, current.clientKeys, trust, current.expires);
+    } catch (IOException e) {
+      LOG.warn("{}; the former CA certificates stay in use", e.toString());
+    }
   }
 
   private List<FileStamp> stamps() {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.PrivateKey;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
@@ -125,6 +126,23 @@ class CertificatesTest {
 
     Files.delete(key);
     assertThat(chain(certificates)).isEqualTo(fresh.getCertificate());
+  }
+
+  @Test
+  void aRemovedCaIsDistrustedWhileTheKeyCannotBeRead() throws Exception {
+    X509Bundle old = make(Algorithm.ecp256);
+    X509Bundle fresh = make(Algorithm.ecp256);
+    Certificates certificates = read(old, old.getPrivateKeyPEM());
+    var trust = certificates.trustManager();
+    trust.checkClientTrusted(old.getCertificatePath(), "EC");
+
+    Files.delete(key);
+    write(authorities, fresh.getRootCertificatePEM());
+
+    assertThatThrownBy(() -> trust.checkClientTrusted(old.getCertificatePath(), "EC"))
+        .isInstanceOf(CertificateException.class);
+    trust.checkClientTrusted(fresh.getCertificatePath(), "EC");
+    assertThat(chain(certificates)).isEqualTo(old.getCertificate());
   }
 
   private static X509Certificate chain(Certificates certificates) {
