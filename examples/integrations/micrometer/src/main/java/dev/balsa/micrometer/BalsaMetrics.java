@@ -173,7 +173,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
       return wal(log.wal());
     }
 
-    /** Whether each running group gets eight gauges with the tag {@code group}. Default: false. */
+    /** Whether each running group gets ten gauges with the tag {@code group}. Default: false. */
     public Builder perGroup(boolean perGroup) {
       this.perGroup = perGroup;
       return this;

@@ -60,6 +60,14 @@ final class GroupMeters extends TaggedMeters {
         "group_replication_lag",
         "Entries that the slowest peer lacks; 0 unless leader",
         view(id, node -> lag(node.status())));
+    meters.gauge(
+        "group_diverged",
+        "1 if a state check has found that the replicas differ",
+        view(id, node -> node.oddMembers().isEmpty() && node.undecidedMembers().isEmpty() ? 0 : 1));
+    meters.gauge(
+        "group_odd_member",
+        "Id of a member whose replica differs from the majority, or 0",
+        view(id, node -> node.oddMembers().stream().findFirst().orElse(0L)));
   }
 
   /** Looks the node up each time, because a group can restart between two refreshes. */

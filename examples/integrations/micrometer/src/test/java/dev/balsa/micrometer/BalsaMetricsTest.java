@@ -123,7 +123,9 @@ class BalsaMetricsTest {
     try (metrics) {
       int totals = registry.getMeters().size();
       propose(host.group(7, new Echo()));
-      await(() -> registry.getMeters().size() == totals + 8);
+      await(() -> registry.getMeters().size() == totals + 10);
+      await(() -> gauge("group_diverged", "group", "7") == 0);
+      await(() -> gauge("group_odd_member", "group", "7") == 0);
       await(() -> gauge("group_leader", "group", "7") == 1);
       host.stopGroup(7).get();
       double index = (double) propose(host.group(7, new Echo()));
