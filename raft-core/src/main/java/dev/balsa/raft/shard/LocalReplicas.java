@@ -171,7 +171,9 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
             + cluster.self()
             + " is "
             + state
-            + "; see that host's log, and restart it"
+            + (replica.node().haltedEntry().isPresent()
+                ? "; it is halted at an entry that it cannot apply, see that host's log"
+                : "; see that host's log, and restart it")
         : "";
   }
 
@@ -185,7 +187,13 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
           // A replica that is stopped in order to be deleted is no problem.
           if (state == NodeState.FAILED
               || (state == NodeState.STOPPED && serving.containsKey(id))) {
-            found.put(id, "is " + state + "; see this host's log");
+            found.put(
+                id,
+                replica
+                    .node()
+                    .haltedEntry()
+                    .map(entry -> "is halted at index " + entry.index())
+                    .orElse("is " + state + "; see this host's log"));
           }
         });
     return Collections.unmodifiableMap(found);

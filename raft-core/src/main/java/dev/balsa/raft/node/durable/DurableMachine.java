@@ -125,8 +125,15 @@ public final class DurableMachine {
   }
 
   private void onReported(IOException failure) {
-    if (!maybeDiscard(failure) && Failures.isTransient(failure)) {
-      onTransientFailure.accept(failure);
+    onFailure(failure, generation());
+  }
+
+  /** Acts on a failure outside {@code apply}, of work that began in this generation. */
+  private void onFailure(Throwable failure, long generation) {
+    if (!maybeDiscard(failure, generation)
+        && Failures.isTransient(failure)
+        && generation == generation()) {
+      onTransientFailure.accept(failure instanceof IOException io ? io : new IOException(failure));
     }
   }
 
@@ -201,8 +208,8 @@ public final class DurableMachine {
     if (fence.isRaised()) {
       throw new IOException("this member's own state is being restored");
     }
-    if (isInBatch) {
-      throw new IOException("the state machine could not apply its last batch");
+    if (isInBatch || !health.suspension().isStateIntact()) {
+      throw new IOException("this replica has stopped applying");
     }
   }
 
@@ -404,6 +411,8 @@ public final class DurableMachine {
         }
         isSound = false;
       }
+    } else if (!health.suspension().isStateIntact()) {
+      isSound = false;
     }
     if (stored > 0 || !isSound) {
       installer.saveOld(isSound);
@@ -491,7 +500,7 @@ public final class DurableMachine {
           .whenComplete(
               (durable, failure) -> {
                 if (failure != null) {
-                  maybeDiscard(failure, generation);
+                  onFailure(failure, generation);
                   result.completeExceptionally(failure);
                 } else if (durable == null || durable < 0 || durable > given) {
                   // Its index cannot be trusted, and entries that it lacks would be deleted.
@@ -503,7 +512,7 @@ public final class DurableMachine {
                 }
               });
     } catch (Exception e) {
-      maybeDiscard(e);
+      onFailure(e, generation);
       result.completeExceptionally(e);
     } catch (Error e) {
       health.fail("the state machine could not flush at index " + index, e);
@@ -551,7 +560,7 @@ public final class DurableMachine {
       listener.onBegun(applied);
       context.snapshotsOf(health.id()).add(Task.of(() -> writeCheckpoint(directory, listener)));
     } catch (Exception e) {
-      maybeDiscard(e);
+      onFailure(e, generation());
       discard(directory);
       listener.onFailed(e);
     } catch (Error e) {

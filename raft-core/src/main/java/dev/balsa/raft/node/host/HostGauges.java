@@ -3,6 +3,7 @@ package dev.balsa.raft.node.host;
 
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.loop.GroupLoop;
@@ -26,7 +27,15 @@ final class HostGauges {
     meters.groupsBelowFeatureLevel.readFrom(
         running(groups, group -> FoundingLevel.isBehind(group.status())));
     meters.groupsFailed.readFrom(
-        () -> groups.all().stream().filter(group -> group.health().hasFailed()).count());
+        () -> groups.all().stream().filter(group -> group.state() == NodeState.FAILED).count());
+    meters.groupsHalted.readFrom(
+        () -> groups.all().stream().filter(group -> !group.isOut() && isHalted(group)).count());
+    meters.groupsReopening.readFrom(
+        running(
+            groups,
+            group ->
+                group.health().suspension().isSuspended()
+                    && !group.health().stateFence().isRaised()));
     meters.groupsStopped.readFrom(() -> stopped(context, groups));
     meters.groupsRemoved.readFrom(running(groups, GroupLoop::isRemoved));
     meters.groupsAwaitingAdmission.readFrom(
@@ -68,6 +77,14 @@ final class HostGauges {
 
   private static LongSupplier running(
       GroupTable<GroupLoop<?>> groups, Predicate<GroupLoop<?>> which) {
-    return () -> groups.all().stream().filter(group -> !group.isOut()).filter(which).count();
+    return () ->
+        groups.all().stream()
+            .filter(group -> !group.isOut() && !isHalted(group))
+            .filter(which)
+            .count();
+  }
+
+  private static boolean isHalted(GroupLoop<?> group) {
+    return group.health().suspension().halt() != null;
   }
 }

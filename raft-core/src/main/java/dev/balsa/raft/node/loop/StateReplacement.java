@@ -162,11 +162,12 @@ public final class StateReplacement implements GroupPart {
 
   /**
    * A member with a request of its own says no, so that of all members asked at once the last one
-   * keeps its state. One that is halted does not reach the index.
+   * keeps its state. One that is about to halt does not reach the index.
    */
   private boolean canSupply(long index) {
     return asks.isEmpty()
         && !core.isRestoring()
+        && !group.health().suspension().isSuspended()
         && !group.health().stateFence().isRaised()
         && core.status().appliedIndex() >= index;
   }

@@ -302,7 +302,9 @@ public final class GroupSnapshots implements GroupPart {
     schedule.onBegun();
     begunNanos = context.clock.nanoTime();
     if (flusher == null) {
-      group.applies().add(Task.of(() -> applier.takeSnapshot(this::onTaken)));
+      Consumer<Throwable> onRefused =
+          cause -> onWriteFailed(core.status().appliedIndex(), "viewing the state", cause);
+      group.applies().add(Task.of(() -> applier.takeSnapshot(this::onTaken, onRefused)));
     } else {
       flusher.flush(
           applier::reportApplied,
