@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -28,7 +29,7 @@ final class HostHealth {
   private static final int MAX_LISTED = 10;
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
-  /** How long after the last group caught up the host waits for shards that do not serve. */
+  /** How long after the last group caught up the host waits for shards that have no leader. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
 
   /** Named as Boot's health statuses, whose classes differ between its versions. */
@@ -60,10 +61,12 @@ final class HostHealth {
   /** Reads once from each group, so that a rolling restart waits for this host's replay. */
   private void catchUp() {
     List<RaftNode<?>> behind =
-        nodes().stream().filter(node -> serves(node) && !current.contains(node.group())).toList();
+        nodes().stream()
+            .filter(node -> hasLeader(node) && !current.contains(node.group()))
+            .toList();
     CompletableFuture<?> step =
         behind.isEmpty() && !current.isEmpty()
-            ? hasAllShards().thenAccept(hasAll -> isCaughtUp = hasAll)
+            ? hasAllShards().thenAccept(hasAll -> isCaughtUp = hasAll && failed().isEmpty())
             : CompletableFuture.allOf(
                 behind.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
     var unused =
@@ -85,9 +88,13 @@ final class HostHealth {
 
   /** Replicas start in the background, so only the catalog knows which are still to come. */
   private CompletableFuture<Boolean> hasAllShards() {
-    // Bounded, or one shard without a quorum would keep the host out of service.
-    if (shards == null || System.nanoTime() - progressNanos >= patience.toNanos()) {
+    if (shards == null) {
       return CompletableFuture.completedFuture(true);
+    }
+    // Bounded, or one shard without a quorum would keep the host out of service. The wait for a
+    // replica to start is not: the cause is on this host, and a rolling deploy has to stop here.
+    if (System.nanoTime() - progressNanos >= patience.toNanos()) {
+      return CompletableFuture.completedFuture(shards.pendingReplicas().isEmpty());
     }
     return shards.list().thenApply(all -> all.stream().noneMatch(this::isAwaited));
   }
@@ -97,13 +104,26 @@ final class HostHealth {
     return shard.phase() != ShardInfo.Phase.CREATING
         && (shard.replicas().contains(self)
             || (shard.phase() == ShardInfo.Phase.REMOVING && shard.to() == self))
-        && !current.contains(shard.id())
-        && host.find(shard.id()).map(node -> node.state() == NodeState.RUNNING).orElse(true);
+        && !current.contains(shard.id());
   }
 
-  /** Whether only a restart can help. One failed shard does not count: the others still serve. */
+  /** The groups that have failed or halted, and the shards whose replica cannot start. */
+  private List<Long> failed() {
+    Set<Long> ids = new TreeSet<>(ids(nodes(), node -> node.state() == NodeState.FAILED));
+    ids.addAll(problems().keySet());
+    return ids.stream().limit(MAX_LISTED).toList();
+  }
+
+  private Map<Long, String> problems() {
+    return shards == null ? Map.of() : shards.localProblems();
+  }
+
+  /**
+   * Whether only a restart can help. One failed shard does not count: the others still serve. Nor
+   * does a halted group, whose entry can be skipped only while this process runs.
+   */
   boolean isBroken() {
-    return main.state() == NodeState.FAILED;
+    return main.state() == NodeState.FAILED && main.haltedEntry().isEmpty();
   }
 
   /** Any group suffices, or one shard's lost quorum would take all its hosts out of service. */
@@ -115,7 +135,11 @@ final class HostHealth {
 
   Report report() {
     List<RaftNode<?>> nodes = nodes();
-    List<Long> failed = ids(nodes, node -> node.state() == NodeState.FAILED);
+    List<Long> failed = failed();
+    List<Long> reopening = ids(nodes, RaftNode::isReopening);
+    List<Long> corrupt = ids(nodes, RaftNode::isCorrupt);
+    Set<Long> pending = shards == null ? Set.of() : shards.pendingReplicas();
+    Map<Long, String> problems = problems();
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("id", host.self().id());
     details.put("state", main.state().name());
@@ -124,12 +148,24 @@ final class HostHealth {
     details.put("serving", nodes.stream().filter(HostHealth::serves).count());
     details.put("notServing", ids(nodes, node -> !serves(node)));
     details.put("failed", failed);
+    details.put("halted", ids(nodes, node -> node.haltedEntry().isPresent()));
+    details.put("reopening", reopening);
+    details.put("corrupt", corrupt);
+    details.put("notStarted", pending.stream().sorted().limit(MAX_LISTED).toList());
+    details.put(
+        "problems",
+        problems.entrySet().stream()
+            .limit(MAX_LISTED)
+            .map(problem -> "shard " + problem.getKey() + " " + problem.getValue())
+            .toList());
     details.put("storageFull", main.status().storageFull());
     details.put("repairs", host.repairs().size());
-    if (isBroken() || !failed.isEmpty()) {
+    if (isBroken() || !failed.isEmpty() || !reopening.isEmpty() || !corrupt.isEmpty()) {
       return new Report(State.DOWN, details);
     }
-    return new Report(isReady() ? State.UP : State.OUT_OF_SERVICE, details);
+    // The catalog alone serves no client.
+    boolean runsNone = !pending.isEmpty() && nodes.size() == 1;
+    return new Report(isReady() && !runsNone ? State.UP : State.OUT_OF_SERVICE, details);
   }
 
   private List<RaftNode<?>> nodes() {
@@ -143,6 +179,10 @@ final class HostHealth {
   }
 
   private static boolean serves(RaftNode<?> node) {
+    return hasLeader(node) && !node.isRestoring() && !node.isReopening();
+  }
+
+  private static boolean hasLeader(RaftNode<?> node) {
     Status status = node.status();
     return node.state() == NodeState.RUNNING
         && status.leader() != 0

@@ -33,6 +33,9 @@ abstract class Applications {
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.LONG, Codec.LONG);
   static final long POISON = Long.MIN_VALUE;
 
+  /** Ends the host, where {@link #POISON} only halts its group. */
+  static final long FATAL = POISON + 1;
+
   @TempDir Path directory;
   private final List<ConfigurableApplicationContext> started = new ArrayList<>();
 
@@ -47,6 +50,9 @@ abstract class Applications {
     protected Long apply(Long amount, long index) {
       if (amount == POISON) {
         throw new IllegalStateException("injected");
+      }
+      if (amount == FATAL) {
+        throw new InternalError("injected");
       }
       total += amount;
       return total;

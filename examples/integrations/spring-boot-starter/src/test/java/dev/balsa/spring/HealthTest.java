@@ -4,6 +4,7 @@ package dev.balsa.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
@@ -17,6 +18,7 @@ import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 class HealthTest extends Applications {
@@ -50,24 +52,78 @@ class HealthTest extends Applications {
     }
   }
 
-  @Test
-  void aRestartedHostWaitsForItsShardsButNotForever() throws Exception {
+  /** Leaves shard 7 in the data directory, and returns the property that a restart needs. */
+  private String createShard(long... commands) throws Exception {
     String members = "balsa.members=1=" + FreePorts.address();
     try (var first = start(Sharded.class, members)) {
       await(() -> isReady(first));
-      first.getBean(User.class).shards().create(7, Set.of(1L)).get();
+      Shards<Long, Long, Total> shards = first.getBean(User.class).shards();
+      shards.create(7, Set.of(1L)).get();
+      for (long command : commands) {
+        shards.client(7).propose(command).handle((result, failure) -> 0).get();
+      }
     }
-    var context = start(LateShards.class, members);
+    return members;
+  }
+
+  /** A health that has no patience with a shard, and has had many rounds to give up on it. */
+  private static HostHealth impatient(ConfigurableApplicationContext context) throws Exception {
     Shards<?, ?, ?> shards = context.getBean(Shards.class);
-    var impatient =
-        new HostHealth(
-            context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ofMillis(500));
-    await(impatient::isReady);
+    await(() -> shards.localProblems().containsKey(7L));
+    var health =
+        new HostHealth(context.getBean(RaftHost.class), shards.catalog(), shards, Duration.ZERO);
+    for (int round = 0; round < 5; round++) {
+      shards.catalog().readIndex().get();
+      shards.catalog().after(Duration.ofMillis(100)).get();
+    }
+    return health;
+  }
+
+  @Test
+  void aHostWhoseReplicaCannotStartStaysUnreadyAndDown() throws Exception {
+    var context = start(LateShards.class, createShard());
+    HostHealth health = impatient(context);
+    assertThat(health.isReady()).isFalse();
+    assertThat(health.isBroken()).isFalse();
+    assertThat(health.report().state()).isEqualTo(HostHealth.State.DOWN);
+    assertThat(health.report().details())
+        .containsEntry("problems", List.of("shard 7 cannot start: injected"));
     assertThat(isReady(context)).isFalse();
 
     context.getBean(LateShards.class).canStart.set(true);
     await(() -> isReady(context));
     assertThat(context.getBean(HostHealth.class).report().details()).containsEntry("serving", 2L);
+  }
+
+  @Test
+  void aHostWhoseReplicaFailsBeforeItHasCaughtUpStaysUnready() throws Exception {
+    var context = start(Sharded.class, createShard(POISON));
+    HostHealth health = impatient(context);
+    assertThat(health.isReady()).isFalse();
+    assertThat(health.report().state()).isEqualTo(HostHealth.State.DOWN);
+
+    RaftNode<?> node = context.getBean(RaftHost.class).find(7).orElseThrow();
+    node.skipEntry(node.haltedEntry().orElseThrow().index(), Set.of()).get();
+    await(() -> health.report().state() == HostHealth.State.UP);
+  }
+
+  @Test
+  void aHaltedGroupIsDownButLive() throws Exception {
+    var context = start(OneGroup.class);
+    await(() -> isReady(context));
+    RaftNode<?> node = context.getBean(RaftNode.class);
+    await(() -> node.status().membership().featureLevel() >= 3);
+    @SuppressWarnings("unchecked")
+    TypedClient<Long, Long> client = context.getBean(TypedClient.class);
+    var unused = client.propose(POISON);
+
+    await(() -> node.haltedEntry().isPresent());
+    HostHealth.Report report = context.getBean(HostHealth.class).report();
+    assertThat(report.state()).isEqualTo(HostHealth.State.DOWN);
+    assertThat(report.details()).containsEntry("halted", List.of(node.group()));
+    assertThat(isReady(context)).isFalse();
+    assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
+        .isEqualTo(LivenessState.CORRECT);
   }
 
   @Test
@@ -80,7 +136,7 @@ class HealthTest extends Applications {
 
     @SuppressWarnings("unchecked")
     TypedClient<Long, Long> client = context.getBean(TypedClient.class);
-    var unused = client.propose(POISON);
+    var unused = client.propose(FATAL);
 
     await(
         () ->
