@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.CheckControl;
-import java.io.DataOutputStream;
-import java.io.DataInputStream;
-import java.util.Optional;
 import dev.balsa.raft.service.shape.Shapes;
+import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A typed machine's replicated time and application version, which share one session row, and its settings.
+ * A typed machine's replicated time and application version, which share one session row, and its
+ * settings.
  *
  * <p><b>Threads.</b> The one that applies commands; the methods of {@link MachineControl} are for
  * any.

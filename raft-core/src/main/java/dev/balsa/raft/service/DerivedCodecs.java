@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.lang.invoke.MethodType;
-import java.util.Arrays;
 import dev.balsa.raft.service.shape.Defaults;
-import dev.balsa.raft.service.shape.Shape.Part;
-import dev.balsa.raft.service.shape.Shape.Kind;
 import dev.balsa.raft.service.shape.Shape;
+import dev.balsa.raft.service.shape.Shape.Kind;
+import dev.balsa.raft.service.shape.Shape.Part;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Method;
@@ -18,6 +17,7 @@ import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.lang.reflect.TypeVariable;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -308,14 +308,17 @@ final class DerivedCodecs {
           codecs.put(name, derived.codec);
           parts.add(new Part(name, RequiredVersions.ofType(subtype), derived.shape));
         });
-    Codec<Object> codec = Codec.of(
-        (value, out) -> {
-          Class<?> subtype =
-              value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
-          out.writeUTF(subtype.getSimpleName());
-          named(type, codecs, subtype.getSimpleName()).write(value, out);
-        },
-        in -> named(type, codecs, in.readUTF()).read(in));
+    Codec<Object> codec =
+        Codec.of(
+            (value, out) -> {
+              Class<?> subtype =
+                  value instanceof Enum<?> constant
+                      ? constant.getDeclaringClass()
+                      : value.getClass();
+              out.writeUTF(subtype.getSimpleName());
+              named(type, codecs, subtype.getSimpleName()).write(value, out);
+            },
+            in -> named(type, codecs, in.readUTF()).read(in));
     return Derived.of(codec, Kind.SEALED, type.getSimpleName(), parts);
   }
 
@@ -336,10 +339,14 @@ final class DerivedCodecs {
     for (Object constant : type.getEnumConstants()) {
       constants.put(((Enum<?>) constant).name(), constant);
     }
-    Codec<Object> codec = Codec.of(
-        (value, out) -> out.writeUTF(((Enum<?>) value).name()),
-        in -> named(type, constants, in.readUTF()));
-    List<Part> parts = constants.keySet().stream().map(name -> new Part(name, RequiredVersions.ofField(type, name), Shape.OPAQUE)).toList();
+    Codec<Object> codec =
+        Codec.of(
+            (value, out) -> out.writeUTF(((Enum<?>) value).name()),
+            in -> named(type, constants, in.readUTF()));
+    List<Part> parts =
+        constants.keySet().stream()
+            .map(name -> new Part(name, RequiredVersions.ofField(type, name), Shape.OPAQUE))
+            .toList();
     return Derived.of(codec, Kind.ENUM, type.getSimpleName(), parts);
   }
 

@@ -15,7 +15,9 @@ import org.jspecify.annotations.NullMarked;
 /** The primitives that codecs, log entries and session rows share. */
 @NullMarked
 final class Encoding {
-  /** Per thread, so that it reaches a derived codec through any codec that a user wraps around it. */
+  /**
+   * Per thread, so that it reaches a derived codec through any codec that a user wraps around it.
+   */
   private static final ThreadLocal<int[]> VERSION =
       ThreadLocal.withInitial(() -> new int[] {Integer.MAX_VALUE});
 

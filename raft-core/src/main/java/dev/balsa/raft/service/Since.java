@@ -14,8 +14,9 @@ import org.jspecify.annotations.NullMarked;
  * contains it, without proposing it, while the group uses a lower version.
  *
  * <p>A component has its default in older data: false, zero, or an empty string, array, {@code
- * Optional} or collection. The record's constructor must accept that, and a command with the default
- * needs no raise. Below the version, the component is left out of stored results and snapshots.
+ * Optional} or collection. The record's constructor must accept that, and a command with the
+ * default needs no raise. Below the version, the component is left out of stored results and
+ * snapshots.
  */
 @NullMarked
 @Documented

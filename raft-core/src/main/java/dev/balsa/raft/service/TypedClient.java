@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.shape.Shape;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Futures fail with {@link RefusedException} or {@link RejectedException} if no attempt of that
  * call was applied, and otherwise with {@link OutcomeUnknownException}. A command that does not
- * decode after encoding, or that the group's recorded shapes lack, is rejected before it is proposed.
+ * decode after encoding, or that the group's recorded shapes lack, is rejected before it is
+ * proposed.
  *
  * <p><b>Threads.</b> Safe for any thread. Futures complete as those of {@link RaftNode} do, so
  * their callbacks must not block.

@@ -51,7 +51,11 @@ public final class ShapeChecks implements GroupPart {
    * the thread that starts the group.
    */
   public static void checkLog(
-      HostContext context, long id, @Nullable MachineControl control, long applied, RecoveredLog log)
+      HostContext context,
+      long id,
+      @Nullable MachineControl control,
+      long applied,
+      RecoveredLog log)
       throws IOException {
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
