@@ -225,7 +225,7 @@ public final class TypedClient<C, R> {
           }
           return required <= 1
               ? attempt
-              : new VersionedAttempt<>(attempt, command.getClass().getSimpleName(), required);
+              : new ShapeGate.AtVersion<>(attempt, command.getClass().getSimpleName(), required);
         },
         retryFor,
         choice,

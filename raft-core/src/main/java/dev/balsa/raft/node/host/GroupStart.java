@@ -16,7 +16,6 @@ import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
@@ -183,7 +182,7 @@ public final class GroupStart {
     }
     requireSupportedLevel(id, log);
     long applied = state.recover(log);
-    ShapeChecks.checkLog(context, id, state.applier.control(), applied, log);
+    LoggedShapes.check(context, id, state.applier.control(), applied, log);
     RaftConfig config =
         HostSettings.coreConfig(context.options, identity.member(), id, identity.bootEpoch());
     RawNode raw = new RawNode(config, log, applied, traces.apply(id));
