@@ -37,11 +37,14 @@ final class Group {
   private final Map<Long, RaftHost> hosts = new TreeMap<>();
   private final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
-  private final NodeOptions options = NodeOptions.builder().trailingEntries(0).build();
+  private final NodeOptions options;
   private final Function<Long, Total> factory;
   private final Path directory;
   private final int level;
   private long nanos;
+
+  /** The name of the agents that do not run. */
+  String heldAgent = "";
 
   /** Takes a directory for durable machines, or null. */
   Group(Path directory, Function<Long, Total> factory) {
@@ -50,6 +53,11 @@ final class Group {
 
   /** A group whose founders report this feature level to each other. */
   Group(Path directory, Function<Long, Total> factory, int level) {
+    this(directory, factory, level, NodeOptions.builder().trailingEntries(0).build());
+  }
+
+  Group(Path directory, Function<Long, Total> factory, int level, NodeOptions options) {
+    this.options = options;
     this.level = level;
     this.directory = directory;
     this.factory = factory;
@@ -84,6 +92,10 @@ final class Group {
       throw new UncheckedIOException(e);
     }
     hosts.put(id, host);
+  }
+
+  RaftHost host(long id) {
+    return hosts.get(id);
   }
 
   void crash(long id) {
@@ -132,7 +144,7 @@ final class Group {
     int work = network.deliverOne() ? 1 : 0;
     for (RaftHost host : hosts.values()) {
       for (Agent agent : host.agents()) {
-        work += agent.doWork();
+        work += agent.name().equals(heldAgent) ? 0 : agent.doWork();
       }
     }
     return work > 0;
