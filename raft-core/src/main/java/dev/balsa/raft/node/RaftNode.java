@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.node.context.Suspension;
-import java.util.concurrent.CompletionException;
-import java.util.Set;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -13,6 +10,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.Proposal;
@@ -31,7 +29,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -405,7 +405,27 @@ public final class RaftNode<R> implements AutoCloseable {
    * Safe to repeat.
    */
   public CompletableFuture<Membership> raiseFeatureLevel() {
-    return reconfigure(MembershipRequest.Kind.RAISE_FEATURE_LEVEL, MembershipChange.none());
+    return raiseFeatureLevelTo(RaftHost.supportedFeatureLevel());
+  }
+
+  /**
+   * As {@link #raiseFeatureLevel}, but only to this level; a group at or above it stays as it is. A
+   * program that raises the level by itself should name it, or an upgrade of the library would
+   * raise it further and end the rollback.
+   *
+   * @throws IllegalArgumentException unless it is 1 to {@link RaftHost#supportedFeatureLevel}
+   */
+  public CompletableFuture<Membership> raiseFeatureLevelTo(int level) {
+    if (level < 1 || level > RaftHost.supportedFeatureLevel()) {
+      throw new IllegalArgumentException(
+          "the feature level must be 1 to %s in this release, but is %s"
+              .formatted(RaftHost.supportedFeatureLevel(), level));
+    }
+    HostFuture<Membership> future = newFuture();
+    if (!loop.gates().requests.maybeEnter(0)) {
+      return refuseAsOverloaded(future, loop.gates().requests);
+    }
+    return submit(MembershipRequest.raise(loop.gates().requests, level, future), future);
   }
 
   /**
@@ -684,8 +704,9 @@ public final class RaftNode<R> implements AutoCloseable {
    * with {@link OutcomeUnknownException} if the decision is not seen to commit. Safe to repeat.
    *
    * @param index the index of {@link #haltedEntry}
-   * @param withoutMembers members whose promise is not needed; normally empty. <b>If one of them has
-   *     applied the entry, its state is replaced, and answers that it gave may be contradicted</b>
+   * @param withoutMembers members whose promise is not needed; normally empty. <b>If one of them
+   *     has applied the entry, its state is replaced, and answers that it gave may be
+   *     contradicted</b>
    */
   public CompletableFuture<Void> skipEntry(long index, Set<Long> withoutMembers) {
     Set<Long> without = Set.copyOf(withoutMembers);

@@ -13,6 +13,8 @@ import dev.balsa.raft.spi.Transport.Handshake;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The feature level of new, mixed and upgraded clusters. */
 class FeatureLevelRaiseTest {
@@ -77,21 +79,41 @@ class FeatureLevelRaiseTest {
   }
 
   @Test
-  void aClusterAtLevelOneAcceptsThePreviousReleaseUntilItIsRaised() {
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(1));
-    assertThat(level()).isEqualTo(1);
+  void aRaiseToANamedLevelNeedsOnlyThatLevelAndNeverLowersIt() {
+    foundWithOldRelease();
+    upgradeAll();
+    restart(cluster.follower().id, 2);
+    assertThat(level()).isZero();
+    RaftNode<?> leader = cluster.leader().node();
+    for (int wanted : new int[] {2, 2, 1}) {
+      CompletableFuture<Membership> raised = leader.raiseFeatureLevelTo(wanted);
+      cluster.tickUntilDone(raised);
+      assertThat(raised.join().featureLevel()).isEqualTo(2);
+    }
+    for (int invalid : new int[] {0, NEWEST + 1}) {
+      assertThatThrownBy(() -> leader.raiseFeatureLevelTo(invalid))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContainingAll("1 to " + NEWEST, "is " + invalid);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aClusterAcceptsThePreviousReleaseUntilItIsRaised(int old) {
+    cluster.all().forEach(member -> member.transport.reportFeatureLevel(old));
+    assertThat(level()).isEqualTo(old);
     cluster.all().forEach(member -> restart(member.id, NEWEST));
-    assertThat(level()).isEqualTo(1);
+    assertThat(level()).isEqualTo(old);
     assertThat(SleepingCluster.gauge(cluster.follower(), "groups_below_feature_level"))
         .isEqualTo(1);
 
     long id = cluster.follower().id;
-    restart(id, 1);
-    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level 1");
+    restart(id, old);
+    assertThat(OutcomeTest.failure(raise())).hasMessageContaining(id + " supports level " + old);
     restart(id, NEWEST);
-    assertThat(raise().join().featureLevel()).isEqualTo(2);
+    assertThat(raise().join().featureLevel()).isEqualTo(NEWEST);
 
-    restart(id, 1);
+    restart(id, old);
     cluster.tick(30);
     assertThat(cluster.leader().status().progress())
         .anyMatch(peer -> peer.id() == id && !peer.active());

@@ -76,7 +76,7 @@ class NewGroupLevelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
+  @ValueSource(ints = {0, 1, 2})
   void upgradedHostsKeepTheirLevelUntilOneOfTheirGroupsIsRaised(int level) {
     upgradeFrom(level, 1, 1, 2, 3);
     assertThat(start(1, 1, 2, 3).featureLevel()).isEqualTo(level);
@@ -89,7 +89,7 @@ class NewGroupLevelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
+  @ValueSource(ints = {0, 1, 2})
   void storedGroupsCountBeforeTheyAreStarted(int level) {
     upgradeFrom(level, 1, 1, 2, 3);
     assertThat(start(2, 1, 2, 3).featureLevel()).isEqualTo(level);
@@ -105,7 +105,7 @@ class NewGroupLevelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
+  @ValueSource(ints = {0, 1, 2})
   void leaderLearnsTheLevelOfAFounderWithWhichItSharesNoGroup(int level) {
     upgradeFrom(level, 1, 1, 2);
     start(1, 1, 2);
@@ -123,15 +123,16 @@ class NewGroupLevelTest {
     assertThat(complete.isLevelPending()).isFalse();
   }
 
-  @Test
-  void newHostsDoNotLowerTheLevelAndDoNotRaiseIt() {
-    upgradeFrom(1, 1, 1, 2);
-    assertThat(start(2, 1, 3, 4).featureLevel()).isEqualTo(1);
-    assertThat(start(3, 3, 4, 5).featureLevel()).isEqualTo(1);
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void newHostsDoNotLowerTheLevelAndDoNotRaiseIt(int level) {
+    upgradeFrom(level, 1, 1, 2);
+    assertThat(start(2, 1, 3, 4).featureLevel()).isEqualTo(level);
+    assertThat(start(3, 3, 4, 5).featureLevel()).isEqualTo(level);
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, 2, 3})
   void founderThatIsDownCountsWithTheLevelOfASharedGroup(int level) {
     upgradeFrom(level, 1, 1, 2, 3);
     cluster.crash(3);
@@ -185,7 +186,7 @@ class NewGroupLevelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
+  @ValueSource(ints = {0, 1, 2})
   void lateFounderOnAnOlderReleaseDecidesTheLevelForGood(int level) {
     cluster.crash(3);
     start(1, 1, 2, 3);
@@ -197,7 +198,7 @@ class NewGroupLevelTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1})
+  @ValueSource(ints = {0, 1, 2})
   void bindingALearnerAfterARestartRaisesNothing(int level) {
     upgradeFrom(level, 1, 1, 2, 3);
     start(1, 1, 2, 3);
@@ -215,8 +216,19 @@ class NewGroupLevelTest {
     try (CapturedLog log = new CapturedLog()) {
       upgradeFrom(1, 1, 1, 2, 3);
       assertThat(log.text())
-          .contains("runs at feature level 1, below level 2, and so lacks exact expiry")
+          .contains("runs at feature level 1, below level 3, and so lacks exact expiry")
+          .contains("lease reads, recorded group settings")
           .doesNotContain("group deletion");
+    }
+  }
+
+  @Test
+  void warningAtLevelTwoNamesWhatLevelThreeAdds() {
+    try (CapturedLog log = new CapturedLog()) {
+      upgradeFrom(2, 1, 1, 2, 3);
+      assertThat(log.text())
+          .contains(
+              "level 2, below level 3, and so lacks recorded group settings", "skipping an entry.");
     }
   }
 

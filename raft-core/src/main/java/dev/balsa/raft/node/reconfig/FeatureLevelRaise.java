@@ -6,7 +6,6 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.Refusals;
 import java.util.ArrayList;
@@ -17,10 +16,11 @@ import org.jspecify.annotations.NullMarked;
 /** Raises a group's feature level once every member, learners included, reports support. */
 @NullMarked
 final class FeatureLevelRaise extends CheckedRequest {
-  private final int level = HostSettings.FEATURE_LEVEL;
+  private final int level;
 
   FeatureLevelRaise(Scope scope, MembershipRequest request, long now) {
     super(scope, request, now);
+    this.level = request.featureLevel;
   }
 
   @Override

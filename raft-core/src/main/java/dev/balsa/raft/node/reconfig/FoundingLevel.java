@@ -39,7 +39,8 @@ public final class FoundingLevel implements GroupPart {
   private static final List<String> FEATURES =
       List.of(
           "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, log compaction for durable state machines",
-          "exact expiry of idempotency keys and sessions, replicated time, application versions, lease reads");
+          "exact expiry of idempotency keys and sessions, replicated time, application versions, lease reads",
+          "recorded group settings and strict mode, rejected commands, record shapes, state checks, skipping an entry");
 
   private final HostContext context;
   private final PeerDirectory peers;
@@ -158,7 +159,7 @@ public final class FoundingLevel implements GroupPart {
     }
     if (isBehind(status) && context.state.reportedOldLevel.compareAndSet(false, true)) {
       LOG.warn(
-          "member {}: group {} runs at feature level {}, below level {}, and so lacks {}. Upgrade and start all members; then, unless a rollback is planned, call raiseFeatureLevel() or run 'balsa-kv feature-level raise'. The metric groups_below_feature_level counts such groups",
+          "member {}: group {} runs at feature level {}, below level {}, and so lacks {}. Upgrade and start all members; then, unless a rollback is planned, call raiseFeatureLevel() or run 'balsa-admin raise-level' or 'balsa-kv feature-level raise'. The metric groups_below_feature_level counts such groups",
           status.self(),
           status.group(),
           status.membership().featureLevel(),

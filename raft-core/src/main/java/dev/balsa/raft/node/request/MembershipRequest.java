@@ -26,6 +26,9 @@ public final class MembershipRequest extends Request<Membership> {
   /** No steps for the last two kinds. */
   public final MembershipChange change;
 
+  /** The level that {@link Kind#RAISE_FEATURE_LEVEL} asks for; otherwise 0. */
+  public final int featureLevel;
+
   /** The entry that carries the configuration it waits for. Set by the loop. */
   public EntryId entry;
 
@@ -37,7 +40,24 @@ public final class MembershipRequest extends Request<Membership> {
 
   public MembershipRequest(
       RequestGate gate, Kind kind, MembershipChange change, CompletableFuture<Membership> future) {
+    this(gate, kind, change, 0, future);
+  }
+
+  /** A request to raise the feature level. */
+  public static MembershipRequest raise(
+      RequestGate gate, int level, CompletableFuture<Membership> future) {
+    return new MembershipRequest(
+        gate, Kind.RAISE_FEATURE_LEVEL, MembershipChange.none(), level, future);
+  }
+
+  private MembershipRequest(
+      RequestGate gate,
+      Kind kind,
+      MembershipChange change,
+      int featureLevel,
+      CompletableFuture<Membership> future) {
     super(gate, future);
+    this.featureLevel = featureLevel;
     this.kind = kind;
     this.change = change;
   }
