@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.NodeListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
@@ -38,6 +39,7 @@ final class Group {
   private final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
   private final NodeOptions options;
+  private final NodeListener listener;
   private final Function<Long, Total> factory;
   private final Path directory;
   private final int level;
@@ -57,6 +59,11 @@ final class Group {
   }
 
   Group(Path directory, Function<Long, Total> factory, int level, NodeOptions options) {
+    this(directory, factory, level, options, NodeListener.NONE);
+  }
+
+  Group(Path directory, Function<Long, Total> factory, int level, NodeOptions options, NodeListener listener) {
+    this.listener = listener;
     this.options = options;
     this.level = level;
     this.directory = directory;
@@ -78,7 +85,8 @@ final class Group {
         RaftHost.manualBuilder(() -> nanos)
             .storage(disks.get(id))
             .transport(transports.get(id))
-            .options(options);
+            .options(options)
+            .listener(listener);
     if (directory != null) {
       builder.machineDirectory(directory.resolve("member" + id));
     }
@@ -103,6 +111,10 @@ final class Group {
     hosts.remove(id);
     nodes.remove(id);
     disks.put(id, disks.get(id).reopen());
+  }
+
+  MemoryLogEngine disk(long id) {
+    return disks.get(id);
   }
 
   void restartAll() {
@@ -148,6 +160,11 @@ final class Group {
       }
     }
     return work > 0;
+  }
+
+  /** Moves the clock by one tick, and runs nothing. */
+  void tickOnly() {
+    nanos += options.tick().toNanos();
   }
 
   /** Moves every member's clock at once. */

@@ -283,6 +283,11 @@ public final class GroupApplier<R> {
       batch.endUnknown(health.hasFailed() ? STOPPED : REPLACED);
       return false;
     }
+    if (health.suspension().isReported()) {
+      // A commit on top of a lost transaction would store an index without its writes.
+      batch.endUnknown(Recovery.SUSPENDED);
+      return false;
+    }
     try {
       requireIntact(entries);
       if (batch.size() > 0) {
@@ -416,12 +421,10 @@ public final class GroupApplier<R> {
     servePark();
   }
 
-  /** Takes a view of the state, and hands it to the loop with the index it stands for. */
-  public void takeSnapshot(BiConsumer<Long, StateMachine.Snapshot> onViewed) {
-    takeSnapshot(onViewed, cause -> onViewed.accept(0L, out -> {}));
-  }
-
-  /** As the other, but has the loop call {@code onRefused} if the state must not be stored. */
+  /**
+   * Takes a view of the state, and hands it to the loop with the index it stands for. The loop calls
+   * {@code onRefused} instead if the state must not be stored.
+   */
   public void takeSnapshot(
       BiConsumer<Long, StateMachine.Snapshot> onViewed, Consumer<Throwable> onRefused) {
     if (health.hasFailed()) {

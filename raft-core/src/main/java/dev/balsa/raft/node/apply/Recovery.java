@@ -226,7 +226,7 @@ final class Recovery<R> {
   }
 
   private void reopenLater(Throwable cause) {
-    if (phase != Phase.ROLLING_BACK) {
+    if (phase == Phase.APPLYING || phase == Phase.HALTED) {
       LOG.warn(
           "group {}: the database has failed; this replica serves nothing until it has reopened it",
           health.id(),
