@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
+import dev.balsa.raft.spi.SkipId;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -174,6 +175,19 @@ class LogReplacementTest {
           .hasMessageContaining(voters == 1 ? "wal force-membership" : "an empty one")
           .hasMessageNotContaining("empty the directory and add");
       assertThat(fresh.logFiles()).hasSize(1);
+    }
+  }
+
+  @Test
+  void promisesToSkipAreStored() throws IOException {
+    List<DirectoryState.Skip> skips =
+        List.of(
+            new DirectoryState.Skip(1, new SkipId(-2, 3, 4), false),
+            new DirectoryState.Skip(5, new SkipId(6, 7, 8), true));
+    fill(3, 1, DirectoryState.NEW.skipping(skips));
+    try (Wal wal = Wal.open(config(disk))) {
+      assertThat(wal.directoryState().skips()).isEqualTo(skips);
+      assertThat(wal.directoryState().supersededGroups()).isEmpty();
     }
   }
 
