@@ -242,6 +242,7 @@ public final class CheckpointServer implements GroupPart {
   /** The state is being replaced. It may have been corrupt, and so may its checkpoints. */
   public synchronized void onRestoring() {
     restores++;
+    failure = null;
     hashes = Map.of();
     discardIf(checkpoint -> true);
   }

@@ -5,6 +5,7 @@ import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RepairRequest;
 import dev.balsa.raft.message.RepairResponse;
+import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
@@ -98,6 +99,9 @@ public final class GroupRepair implements GroupPart {
     } else if (message instanceof RepairResponse response) {
       entries.onResponse(response);
       return true;
+    } else if (message instanceof TimeoutNow) {
+      // As leader it would serve nothing, and would end the transfer of the state that it needs.
+      return state.isDiscarded();
     }
     return false;
   }

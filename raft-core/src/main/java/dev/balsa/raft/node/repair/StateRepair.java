@@ -67,6 +67,10 @@ public final class StateRepair {
     onTick();
   }
 
+  boolean isDiscarded() {
+    return fence.reason() != null;
+  }
+
   long dueTick() {
     if (isDiscardDue()) {
       return 0;

@@ -153,6 +153,20 @@ class CorruptionTest {
   }
 
   @Test
+  void corruptMemberDoesNotTakeLeadership() {
+    Peer leader = cluster.leader();
+    Peer corrupt = cluster.follower();
+    long term = leader.node.readyTerm();
+    leader.held.add("snapshot");
+    corrupt.machine.context.reportFailure(badPage());
+    assertThatThrownBy(() -> cluster.await(leader.node.transferLeadership(corrupt.id)))
+        .hasMessageContaining("TIMED_OUT");
+    assertThat(leader.node.readyTerm()).isEqualTo(term);
+    leader.held.clear();
+    awaitRepaired(corrupt);
+  }
+
+  @Test
   void readThatWasQueuedBehindTheFindingWaitsForTheNewState() {
     Peer corrupt = cluster.follower();
     corrupt.held.add("apply");
@@ -267,7 +281,8 @@ class CorruptionTest {
     behind.start(first);
     cluster.tickUntil(() -> behind.node.status().snapshotIndex() >= cluster.expected.size());
     behind.crash();
-    Path ready = behind.directory().resolve("ready-" + cluster.leader().node.status().snapshotIndex());
+    Path ready =
+        behind.directory().resolve("ready-" + cluster.leader().node.status().snapshotIndex());
     Files.writeString(ready.resolve("segment-1000000"), FileTally.ROT + "\n");
     behind.start();
     assertThat(behind.machine.calls).containsExactly("open");
