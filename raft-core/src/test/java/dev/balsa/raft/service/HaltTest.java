@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.SkipId;
-import java.util.concurrent.TimeUnit;
-import dev.balsa.raft.node.TestCluster;
-import dev.balsa.raft.node.Members;
-import dev.balsa.raft.contract.MemoryNetwork;
 import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.node.HaltedEntry;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.spi.SkipId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -405,7 +405,9 @@ class HaltTest {
 
   @Test
   void decisionHasItsStoredFormat() {
-    assertThat(((TypedMachine<?, ?>) new Fragile.InMemory(false)).skips.decisionEntry(new SkipId(1, 2, 3)))
+    assertThat(
+            ((TypedMachine<?, ?>) new Fragile.InMemory(false))
+                .skips.decisionEntry(new SkipId(1, 2, 3)))
         .asHexString()
         .isEqualTo("010E01" + "0000000000000001" + "0000000000000002" + "0000000000000003");
   }

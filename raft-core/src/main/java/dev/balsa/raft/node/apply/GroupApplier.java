@@ -1,21 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
-import java.util.function.Supplier;
-import dev.balsa.raft.node.context.Suspension;
-import java.util.function.Consumer;
-import dev.balsa.raft.spi.SkipId;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.model.Founding;
-import java.util.function.Predicate;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.request.Proposal;
@@ -25,8 +20,9 @@ import dev.balsa.raft.node.request.Refusals;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
-import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,7 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -422,8 +421,8 @@ public final class GroupApplier<R> {
   }
 
   /**
-   * Takes a view of the state, and hands it to the loop with the index it stands for. The loop calls
-   * {@code onRefused} instead if the state must not be stored.
+   * Takes a view of the state, and hands it to the loop with the index it stands for. The loop
+   * calls {@code onRefused} instead if the state must not be stored.
    */
   public void takeSnapshot(
       BiConsumer<Long, StateMachine.Snapshot> onViewed, Consumer<Throwable> onRefused) {
@@ -453,7 +452,8 @@ public final class GroupApplier<R> {
 
   /** Serves these reads once {@code index} is applied. */
   public void read(long index, ReadBatch batch) {
-    if (health.suspension().isSuspended() || (index <= applied && !health.hasFailed() && !isFenced())) {
+    if (health.suspension().isSuspended()
+        || (index <= applied && !health.hasFailed() && !isFenced())) {
       serve(batch);
       return;
     }

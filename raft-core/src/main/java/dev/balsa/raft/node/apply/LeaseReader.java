@@ -95,7 +95,11 @@ public final class LeaseReader {
   }
 
   private boolean isUsable() {
-    return !isClosed && !group.health().suspension().isSuspended() && !applier.isFenced() && !group.health().hasFailed() && !context.directory.hasFinding();
+    return !isClosed
+        && !group.health().suspension().isSuspended()
+        && !applier.isFenced()
+        && !group.health().hasFailed()
+        && !context.directory.hasFinding();
   }
 
   /** Called by the loop when the group stops. Reads that were accepted before are still served. */

@@ -13,6 +13,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -84,7 +85,7 @@ final class MachineLoader {
               + " from the cluster and add it anew under another id, with an empty one",
           null);
     }
-    return durable == null ? Marker.requireState(group, source) : source;
+    return durable == null ? Objects.requireNonNull(Marker.requireState(group, source)) : source;
   }
 
   /** Copies an in-memory state that has had no command, so that {@link #rollBack} can return. */

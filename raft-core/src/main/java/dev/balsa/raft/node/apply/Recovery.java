@@ -48,8 +48,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class Recovery<R> {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
-  static final String SUSPENDED =
-      "the command is committed, and this replica has stopped applying";
+  static final String SUSPENDED = "the command is committed, and this replica has stopped applying";
 
   private enum Phase {
     APPLYING,
@@ -58,6 +57,7 @@ final class Recovery<R> {
     HALTED
   }
 
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   private record Held<R>(List<Entry> entries, Proposal<R> @Nullable [] awaited) {}
 
   private final GroupApplier<R> applier;
@@ -503,7 +503,10 @@ final class Recovery<R> {
 
   /** Runs the action as an apply task, unless its step is obsolete by then. For any thread. */
   private void later(long expected, Runnable action) {
-    health.applies().add(new Task() {
+    health
+        .applies()
+        .add(
+            new Task() {
               @Override
               public void run() {
                 runIfCurrent(expected, action);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
-import dev.balsa.raft.node.sched.Task;
-import dev.balsa.raft.model.Status;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.PausableMailbox;
+import dev.balsa.raft.node.sched.Task;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

@@ -259,7 +259,8 @@ public final class EntrySkips implements GroupPart {
     if (now >= nextPoll) {
       closePoll();
       nextPoll = now + context.options.electionTicks();
-      poll = queries.open(MemberQueries.SKIP, new SkipQuestion(SkipQuestion.Kind.ASK, entry).encode());
+      poll =
+          queries.open(MemberQueries.SKIP, new SkipQuestion(SkipQuestion.Kind.ASK, entry).encode());
     }
     if (poll != null && (poll != current || (!isAnnounced && askedAt != now))) {
       askedAt = now;
@@ -276,7 +277,8 @@ public final class EntrySkips implements GroupPart {
     onApplyWorker(
         () -> {
           Suspension.Halt halt = suspension.halt();
-          boolean isFinal = applier.isHalted() && halt != null && halt.entry().index() == entry.index();
+          boolean isFinal =
+              applier.isHalted() && halt != null && halt.entry().index() == entry.index();
           group.post(
               () -> {
                 if (isFinal && halt != null) {
@@ -323,7 +325,10 @@ public final class EntrySkips implements GroupPart {
     // Not a group task, which would be dropped if the group stops.
     group.post(Task.of(() -> begin(index, without, future)));
     var unused =
-        group.health().terminated().whenComplete((none, cause) -> future.completeExceptionally(stopped()));
+        group
+            .health()
+            .terminated()
+            .whenComplete((none, cause) -> future.completeExceptionally(stopped()));
   }
 
   private void begin(long index, Set<Long> without, CompletableFuture<@Nullable Void> future) {
@@ -338,8 +343,10 @@ public final class EntrySkips implements GroupPart {
       end(future, refusal(index, String.valueOf(problem)));
       return;
     }
-    LOG.warn("group {}: asked to skip index {}, without the members {}", group.id(), index, without);
-    call = new SkipCall(idOf(halt.entry(), status), without, queries, context.options, group.ticks());
+    LOG.warn(
+        "group {}: asked to skip index {}, without the members {}", group.id(), index, without);
+    call =
+        new SkipCall(idOf(halt.entry(), status), without, queries, context.options, group.ticks());
     result = future;
     group.touch();
   }
