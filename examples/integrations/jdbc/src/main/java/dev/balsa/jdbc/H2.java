@@ -3,15 +3,18 @@ package dev.balsa.jdbc;
 
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * H2 in memory, with a dump that each flush replaces atomically. H2's own file is not used: it
@@ -19,54 +22,109 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class H2 extends SqlDatabase {
+  /** Out of memory, and the closed database that it leaves. */
+  private static final Set<Integer> PASSING_CODES = Set.of(90108, 90098, 90121);
+
   H2() {
     super("state.sql.gz");
   }
 
   @Override
-  Sql connect(Path file) throws SQLException {
-    Connection connection =
-        DriverManager.getConnection("jdbc:h2:mem:;DB_CLOSE_ON_EXIT=FALSE", "sa", "");
-    try {
-      if (!Files.notExists(file)) {
-        run(connection, "RUNSCRIPT FROM ? COMPRESSION GZIP", file);
-      }
-      return new Sql(connection);
-    } catch (SQLException e) {
-      connection.close();
-      throw e;
-    }
+  boolean isH2() {
+    return true;
   }
 
   @Override
-  List<String> tables(Sql sql) {
-    return sql.query(
-        "SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC' AND table_type = 'BASE TABLE'",
-        row -> row.getString(1));
+  Sql connect(Path file) throws IOException, SQLException {
+    return Files.notExists(file)
+        ? H2Dump.newDatabase()
+        : H2Dump.load(file, UnaryOperator.identity());
   }
 
-  /** Sequences are not transactional, so members could generate different values. */
   @Override
-  void checkSchema(Sql sql) throws SQLException {
+  List<String> tables(Sql sql) throws SQLException {
+    return sql.strings(
+        "SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC' AND table_type = 'BASE TABLE'");
+  }
+
+  @Override
+  void checkSchema(Sql sql, Path file) throws IOException, SQLException {
+    // Sequences are not transactional, so members could generate different values.
     List<String> names =
-        sql.query(
+        sql.strings(
             "SELECT table_name || '.' || column_name FROM information_schema.columns WHERE is_identity = 'YES'"
-                + " UNION SELECT sequence_name FROM information_schema.sequences",
-            row -> row.getString(1));
+                + " UNION SELECT sequence_name FROM information_schema.sequences");
     if (!names.isEmpty()) {
       throw new SQLException(
           "H2's identity columns and sequences are not transactional: "
               + names
               + "; use the command's index as an id");
     }
+    // Otherwise every member would fail at its next start, when the schema holds data.
+    try (Sql restored = H2Dump.copy(sql, next(file), UnaryOperator.identity())) {
+      Set<String> lost = new TreeSet<>(objects(sql));
+      objects(restored).forEach(lost::remove);
+      if (!lost.isEmpty()) {
+        throw new SQLException(
+            "H2 cannot restore " + lost + " from its dump; remove that from the schema");
+      }
+    }
+  }
+
+  private static List<String> objects(Sql sql) throws SQLException {
+    return sql.strings(
+        "SELECT LOWER(table_type) || ' ' || table_name FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'VIEW')"
+            + " UNION SELECT 'view ' || table_name || ' as ' || status FROM information_schema.views"
+            + " UNION SELECT 'synonym ' || synonym_name FROM information_schema.synonyms"
+            + " UNION SELECT 'trigger ' || trigger_name FROM information_schema.triggers"
+            + " UNION SELECT 'domain ' || domain_name FROM information_schema.domains");
+  }
+
+  @Override
+  boolean rollBack(Sql sql, boolean hasSavepoint) throws SQLException {
+    sql.execute(hasSavepoint ? "ROLLBACK TO SAVEPOINT balsa" : "ROLLBACK");
+    return hasSavepoint;
+  }
+
+  @Override
+  boolean usesClock(SqlText text) {
+    return H2Functions.usesClock(text);
+  }
+
+  @Override
+  @Nullable String localInput(SqlText text) {
+    return H2Functions.localInput(text);
+  }
+
+  @Override
+  StrictMode enterStrictMode(
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path file)
+      throws IOException, SQLException {
+    return new H2StrictMode(sql, journal, schema, hasRunSteps, next(file));
+  }
+
+  @Override
+  @Nullable Violation violation(Sql sql, SQLException failure, SqlText statement, Schema agreed)
+      throws SQLException {
+    return new H2Violations(sql, agreed).of(failure);
+  }
+
+  @Override
+  @Nullable IOException storageFault(SQLException failure) {
+    return PASSING_CODES.contains(failure.getErrorCode())
+        ? new TransientStorageException(
+            "H2 has closed its database: " + failure.getMessage(), failure)
+        : null;
   }
 
   @Override
   void flush(Sql sql, Path file) throws IOException, SQLException {
-    Path next = file.resolveSibling(fileName + ".next");
+    Path next = next(file);
     try {
-      dump(sql, next);
+      H2Dump.write(sql, next);
       sync(next);
+      // The old dump is the only copy of what the log has dropped.
+      H2Dump.readBack(next);
       DataFiles.rename(next, file);
     } finally {
       Files.deleteIfExists(next);
@@ -74,21 +132,23 @@ final class H2 extends SqlDatabase {
     sync(file.resolveSibling("."));
   }
 
+  private Path next(Path file) {
+    return file.resolveSibling(fileName + ".next");
+  }
+
   @Override
-  Checkpoint checkpoint(Sql sql, Path file, Path directory) throws SQLException {
-    dump(sql, directory.resolve(fileName));
+  Checkpoint checkpoint(Sql sql, Path file, Path directory) throws IOException, SQLException {
+    H2Dump.write(sql, directory.resolve(fileName));
     return Checkpoint.COMPLETE;
   }
 
-  /** With gzip's checksum, a corrupt dump is refused. */
-  private static void dump(Sql sql, Path file) throws SQLException {
-    run(sql.connection, "SCRIPT NOPASSWORDS NOSETTINGS TO ? COMPRESSION GZIP", file);
+  @Override
+  void verify(Path file) throws IOException, SQLException {
+    H2Dump.verify(file);
   }
 
-  private static void run(Connection connection, String text, Path file) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(text)) {
-      statement.setString(1, file.toAbsolutePath().toString());
-      statement.execute();
-    }
+  @Override
+  Snapshot canonicalState(Sql sql, Path file) throws SQLException {
+    return H2State.of(sql);
   }
 }

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,12 +24,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A typed state machine that keeps its state in an embedded SQL database. A subclass gives the
@@ -33,8 +40,11 @@ import org.jspecify.annotations.Nullable;
  * {@link Timed} and {@link Versioned}.
  *
  * <p>Each batch is one transaction, which includes the applied index and the sessions. Table names
- * that begin with {@code balsa_} are reserved. Statements must be deterministic: order rows by a
- * unique key, and use neither the database's clock nor its random numbers.
+ * that begin with {@code balsa_} are reserved. Order rows by a unique key.
+ *
+ * <p>In {@linkplain GroupSettings#isStrict strict mode}, which the preset turns on, a violated
+ * constraint rejects its command alone, SQL's clock is the replicated time, and SQL that can differ
+ * between members is refused. A rejection undoes the command's writes, but not changes to fields.
  *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *
@@ -43,11 +53,17 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 @SuppressWarnings("NullAway.Init") // openDatabase sets the context
-public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
+public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> implements Checked {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+
   private final SqlDatabase database;
   private final Schema schema;
   private MachineContext context;
-  private @Nullable Sql sql;
+  private @Nullable Statements statements;
+  private volatile List<Long> fingerprints = List.of();
+
+  /** Whether a flush has failed since the database last rewrote what that may have lost. */
+  private boolean hasFailedFlush;
 
   /**
    * Takes the database, the codecs of the commands and the results, and the schema.
@@ -61,21 +77,25 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
       SqlDatabase database, Codec<C> commands, Codec<R> results, String... schema) {
     super(commands, results);
     this.database = Objects.requireNonNull(database, "database");
-    this.schema = new Schema(List.of(schema));
+    this.schema = new Schema(database, List.of(schema));
   }
 
   /**
    * Runs one statement that changes rows. Only for {@code apply} and {@code onTime}.
    *
-   * @param parameters one for each {@code ?}: null, a String, Number, Boolean or byte[]; an
-   *     Instant, stored as milliseconds since 1970; or an enum or UUID, stored as text
+   * @param parameters one for each {@code ?}: null, or a scalar that {@link Codec#of(Class)}
+   *     accepts, also in an Optional. An Instant or Duration is stored as milliseconds, an enum or
+   *     UUID as text
    * @return the number of rows that it changed
-   * @throws IllegalArgumentException for DDL, transaction control, or parameters that do not fit
-   * @throws IllegalStateException if the statement fails, also by violating a constraint. That
-   *     stops the group even if it is caught
+   * @throws RejectedException for a value that the database cannot hold, and in strict mode for a
+   *     violated constraint or refused SQL. The command is rejected even if this is caught
+   * @throws IllegalArgumentException for DDL, transaction control, or parameters that do not fit,
+   *     where the command cannot be rejected
+   * @throws IllegalStateException if the statement fails otherwise. That stops the group even if it
+   *     is caught
    */
   protected final int update(String statement, @Nullable Object... parameters) {
-    return sql().update(statement, parameters);
+    return statements().update(statement, parameters);
   }
 
   /**
@@ -86,13 +106,13 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
    */
   protected final <T> List<T> query(
       String statement, RowMapper<T> mapper, @Nullable Object... parameters) {
-    return sql().query(statement, mapper, parameters);
+    return statements().query(Integer.MAX_VALUE, statement, mapper, parameters);
   }
 
   /** As {@link #query}, for the first row; empty if there is none. */
   protected final <T> Optional<T> queryFirst(
       String statement, RowMapper<T> mapper, @Nullable Object... parameters) {
-    return sql().query(1, statement, mapper, parameters).stream().findFirst();
+    return statements().query(1, statement, mapper, parameters).stream().findFirst();
   }
 
   /**
@@ -109,13 +129,15 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
   /** All rows and session rows as sorted lines, to compare small replicas in the simulator. */
   public String describeState() {
     List<String> lines = new ArrayList<>();
-    for (String table : database.tables(sql())) {
-      if (!table.equalsIgnoreCase("balsa_state") && !table.equalsIgnoreCase("balsa_schema")) {
-        lines.addAll(
-            query(
-                "SELECT * FROM \"" + table.replace("\"", "\"\"") + '"',
-                row -> table + describe(row)));
+    try {
+      for (String table : database.tables(sql())) {
+        if (!table.equalsIgnoreCase("balsa_state") && !table.equalsIgnoreCase("balsa_schema")) {
+          lines.addAll(
+              sql().query("SELECT * FROM " + SqlText.quote(table), row -> table + describe(row)));
+        }
       }
+    } catch (SQLException e) {
+      throw unchecked("cannot read the tables", e);
     }
     Collections.sort(lines);
     return String.join("\n", lines);
@@ -133,105 +155,235 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
   }
 
   @Override
+  public final Snapshot canonicalState() throws IOException {
+    sql().requireIntact();
+    statements().followSettings();
+    return access("read", () -> database.canonicalState(sql(), file()));
+  }
+
+  @Override
+  protected final List<Long> schemaFingerprints() {
+    return fingerprints;
+  }
+
+  @Override
+  protected final R aroundCommand(Callable<R> command) throws Exception {
+    return statements().runCommand(command);
+  }
+
+  @Override
+  protected final void undoRejectedCommand() {
+    statements().undoCommand();
+  }
+
+  @Override
   protected final void putSessionRow(byte[] key, byte[] value) {
-    if (update("UPDATE balsa_sessions SET content = ? WHERE id = ?", value, key) == 0) {
-      update("INSERT INTO balsa_sessions VALUES (?, ?)", key, value);
+    try {
+      if (sql().update("UPDATE balsa_sessions SET content = ? WHERE id = ?", value, key) == 0) {
+        sql().update("INSERT INTO balsa_sessions VALUES (?, ?)", key, value);
+      }
+    } catch (SQLException e) {
+      throw unchecked("cannot store a session", e);
     }
   }
 
   @Override
   protected final void deleteSessionRow(byte[] key) {
-    update("DELETE FROM balsa_sessions WHERE id = ?", (Object) key);
+    try {
+      sql().update("DELETE FROM balsa_sessions WHERE id = ?", (Object) key);
+    } catch (SQLException e) {
+      throw unchecked("cannot delete a session", e);
+    }
   }
 
   @Override
   protected final void readSessionRows(BiConsumer<byte[], byte[]> rows) {
-    query(
-            "SELECT id, content FROM balsa_sessions",
-            row -> Map.entry(row.getBytes(1), row.getBytes(2)))
-        .forEach(row -> rows.accept(row.getKey(), row.getValue()));
+    try {
+      sql()
+          .query(
+              "SELECT id, content FROM balsa_sessions",
+              row -> Map.entry(row.getBytes(1), row.getBytes(2)))
+          .forEach(row -> rows.accept(row.getKey(), row.getValue()));
+    } catch (SQLException e) {
+      throw unchecked("cannot read the sessions", e);
+    }
   }
 
   @Override
   protected final void commit(long index) throws SQLException {
-    update("UPDATE balsa_state SET applied_index = ?", index);
-    sql().commit();
+    try {
+      sql().update("UPDATE balsa_state SET applied_index = ?", index);
+      statements().commit();
+    } catch (SQLException e) {
+      IOException fault = database.faultIn(e);
+      sql().fail(fault == null ? e : fault);
+      throw fault == null ? e : new SQLException("cannot commit: " + e.getMessage(), fault);
+    }
   }
 
   @Override
   protected final long openDatabase(MachineContext context) throws IOException, SQLException {
     this.context = context;
-    if (connect()) {
-      database.flush(sql(), file());
-    }
-    return storedIndex();
+    return access(
+        "open",
+        () -> {
+          if (connect(/* isInstall= */ false)) {
+            flushDatabase();
+          }
+          return storedIndex();
+        });
+  }
+
+  @Override
+  protected final long reopenDatabaseAfterFailure() throws IOException, SQLException {
+    discardConnection();
+    return openDatabase(context);
   }
 
   /** Opens the database, and updates its schema and owner. Returns whether either has changed. */
-  private boolean connect() throws IOException, SQLException {
-    sql = database.connect(file());
-    String owner = "";
-    if (database.tables(sql()).stream().anyMatch("balsa_state"::equalsIgnoreCase)) {
-      owner = query("SELECT owner FROM balsa_state", row -> row.getString(1)).get(0);
+  private boolean connect(boolean isInstall) throws IOException, SQLException {
+    Sql sql = database.connect(file());
+    try {
+      if (hasFailedFlush) {
+        database.recover(sql);
+        hasFailedFlush = false;
+      }
+      String owner = "";
+      List<String> tables = database.tables(sql);
+      if (tables.stream().anyMatch("balsa_state"::equalsIgnoreCase)) {
+        // With an empty table in its place, retried commands would run twice.
+        if (tables.stream().noneMatch("balsa_sessions"::equalsIgnoreCase)) {
+          throw new CorruptDataException(file() + " has lost the table balsa_sessions", null);
+        }
+        owner = onlyRow(sql.strings("SELECT owner FROM balsa_state"));
+      }
+      // Before the schema is extended, so that another group's tables stay as they are.
+      context.checkOwner(owner);
+      Schema stored = Schema.storedIn(database, sql);
+      schema.requireCompatibleWith(stored);
+      int done = stored.steps().size();
+      if (!isInstall) { // this member has passed the check at its start
+        new StepRules(schema, this instanceof Timed).check(done, context.isStrict());
+      }
+      boolean lacksSteps = done < schema.steps().size();
+      boolean isOutdated = lacksSteps || !owner.equals(context.owner());
+      if (isOutdated) {
+        // All or nothing: SQLite's DDL is transactional, and H2 stores nothing before a flush.
+        schema.runFrom(done, sql);
+        database.checkSchema(sql, file());
+        sql.update("UPDATE balsa_state SET owner = ?", context.owner());
+        sql.commit();
+      }
+      SqlDatabase.sync(context.directory()); // the names of the files; flush syncs their content
+      Schema current = lacksSteps ? schema : stored;
+      fingerprints = current.fingerprints();
+      statements = new Statements(database, sql, current, lacksSteps, context, new Replicated());
+      return isOutdated;
+    } catch (IOException | SQLException | RuntimeException e) {
+      try (sql) {
+        throw e;
+      }
     }
-    // Before the schema is extended, so that another group's tables stay as they are.
-    context.checkOwner(owner);
-    boolean isOutdated = !owner.equals(context.owner()) || !schema.isCompleteIn(sql());
-    if (isOutdated) {
-      // All or nothing: SQLite's DDL is transactional, and H2 stores nothing before a flush.
-      schema.addMissingSteps(sql());
-      database.checkSchema(sql());
-      update("UPDATE balsa_state SET owner = ?", context.owner());
-      sql().commit();
-    }
-    SqlDatabase.sync(context.directory()); // the names of the files; flush syncs their content
-    return isOutdated;
   }
 
-  private long storedIndex() {
-    return query("SELECT applied_index FROM balsa_state", row -> row.getLong(1)).get(0);
+  private final class Replicated implements Statements.Group {
+    @Override
+    public GroupSettings settings() {
+      return groupSettings();
+    }
+
+    @Override
+    public long index() {
+      // An import changes the state before any entry.
+      return isStateChangeInProgress() ? Math.max(1, currentEntryIndex()) : 0;
+    }
+
+    @Override
+    public long timeMillis() {
+      return replicatedTimeMillis();
+    }
+  }
+
+  private long storedIndex() throws IOException, SQLException {
+    return onlyRow(sql().query("SELECT applied_index FROM balsa_state", row -> row.getLong(1)));
+  }
+
+  private <T> T onlyRow(List<T> rows) throws CorruptDataException {
+    if (rows.size() != 1) {
+      throw new CorruptDataException(
+          file() + " has " + rows.size() + " rows in balsa_state, not 1", null);
+    }
+    return rows.get(0);
   }
 
   @Override
   public final CompletionStage<Long> flush() {
     try {
-      long index = storedIndex();
-      database.flush(sql(), file());
-      return CompletableFuture.completedFuture(index);
-    } catch (IOException | SQLException | IllegalStateException e) {
+      return CompletableFuture.completedFuture(
+          access(
+              "flush",
+              () -> {
+                long index = storedIndex();
+                flushDatabase();
+                return index;
+              }));
+    } catch (IOException | IllegalStateException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
+  private void flushDatabase() throws IOException, SQLException {
+    hasFailedFlush = true;
+    database.flush(sql(), file());
+    hasFailedFlush = false;
+  }
+
   @Override
   public final Checkpoint checkpoint(Path directory) throws IOException {
+    sql().requireIntact(); // H2 would dump the writes of a failed batch
+    return access(
+        "checkpoint", () -> database.checkpoint(sql(), file(), Files.createDirectory(directory)));
+  }
+
+  @Override
+  public final void verifyCheckpoint(Path directory) throws IOException {
+    Path source = fileOf(directory);
     try {
-      return database.checkpoint(sql(), file(), Files.createDirectory(directory));
-    } catch (SQLException e) {
-      throw new IOException("cannot checkpoint " + file() + ": " + e.getMessage(), e);
+      database.verify(source);
+    } catch (IOException | SQLException e) {
+      throw checked("cannot verify " + source, e);
     }
+  }
+
+  private Path fileOf(Path checkpoint) throws IOException {
+    Path source = checkpoint.resolve(database.fileName);
+    if (!Files.exists(source)) {
+      throw new IOException(
+          "the checkpoint lacks " + source + "; use the same SqlDatabase on all members");
+    }
+    return source;
   }
 
   /** After a crash in here, the host empties the directory and installs again. */
   @Override
   protected final void installDatabase(Path checkpoint, long index)
       throws IOException, SQLException {
-    Path source = checkpoint.resolve(database.fileName);
-    if (!Files.exists(source)) {
-      throw new IOException(
-          "the checkpoint lacks " + source + "; use the same SqlDatabase on all members");
-    }
-    disconnect();
-    try (Stream<Path> files = Files.list(context.directory())) {
-      for (Path old : files.toList()) {
-        Files.delete(old);
+    Path source = fileOf(checkpoint);
+    discardConnection();
+    try {
+      try (Stream<Path> files = Files.list(context.directory())) {
+        for (Path old : files.toList()) {
+          Files.delete(old);
+        }
       }
+      Files.copy(source, file());
+      SqlDatabase.sync(file());
+      connect(/* isInstall= */ true); // a checkpoint from older code lacks the newest steps
+      commit(index);
+      flushDatabase();
+    } catch (IOException | SQLException e) {
+      throw checked("cannot install " + source, e);
     }
-    Files.copy(source, file());
-    SqlDatabase.sync(file());
-    connect(); // a checkpoint from older code lacks the newest steps of the schema
-    commit(index);
-    database.flush(sql(), file());
   }
 
   @Override
@@ -240,11 +392,48 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
   }
 
   private void disconnect() {
-    Sql open = sql;
-    sql = null;
+    Statements open = statements;
+    statements = null;
     if (open != null) {
       open.close();
     }
+  }
+
+  private void discardConnection() {
+    try {
+      disconnect();
+    } catch (IllegalStateException e) {
+      LOG.warn("cannot close {}, which is opened anew", file(), e);
+    }
+  }
+
+  private interface Access<T> {
+    T run() throws IOException, SQLException;
+  }
+
+  private <T> T access(String verb, Access<T> access) throws IOException {
+    try {
+      return access.run();
+    } catch (IOException | SQLException e) {
+      throw checked("cannot " + verb + " " + file(), e);
+    }
+  }
+
+  /** The type shows the host whether the database is corrupt, or the fault can pass. */
+  private IOException checked(String what, Exception cause) {
+    IOException fault = database.faultIn(cause);
+    String message = what + ": " + cause.getMessage();
+    if (fault instanceof CorruptDataException) {
+      return new CorruptDataException(message, cause);
+    }
+    return fault == null
+        ? new IOException(message, cause)
+        : new TransientStorageException(message, cause);
+  }
+
+  private IllegalStateException unchecked(String what, SQLException cause) {
+    IOException failure = checked(what, cause);
+    return new IllegalStateException(failure.getMessage(), failure);
   }
 
   private Path file() {
@@ -252,9 +441,13 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> {
   }
 
   private Sql sql() {
-    if (sql == null) {
+    return statements().sql;
+  }
+
+  private Statements statements() {
+    if (statements == null) {
       throw new IllegalStateException("the database is not open; read through RaftNode.read");
     }
-    return sql;
+    return statements;
   }
 }

@@ -1,26 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
-/** The statements that build the tables. The database records those that it has run. */
+/** The statements that build the tables. The database records those that it has run. Immutable. */
 @NullMarked
-record Schema(List<String> steps) {
-  /** Whether the database has run all steps. It may have more, from newer code. */
-  boolean isCompleteIn(Sql sql) throws SQLException {
-    return countStored(sql) >= steps.size();
+record Schema(SqlDatabase database, List<String> steps) {
+  /** The steps that the database has run, which may be more or fewer than those of the code. */
+  static Schema storedIn(SqlDatabase database, Sql sql) throws SQLException {
+    boolean isNew = database.tables(sql).stream().noneMatch("balsa_schema"::equalsIgnoreCase);
+    return new Schema(
+        database, isNew ? List.of() : sql.strings("SELECT ddl FROM balsa_schema ORDER BY step"));
   }
 
-  void addMissingSteps(Sql sql) throws SQLException {
+  void requireCompatibleWith(Schema stored) throws SQLException {
+    for (int i = 0; i < Math.min(stored.steps.size(), steps.size()); i++) {
+      // An edited step would run only on new members, which would then differ from the others.
+      if (!withoutSpace(stored.steps.get(i)).equals(withoutSpace(steps.get(i)))) {
+        throw new SQLException(
+            "schema step %s is \"%s\", but the database has run \"%s\"; restore that step, and append a new one"
+                .formatted(i + 1, steps.get(i), stored.steps.get(i)));
+      }
+    }
+  }
+
+  /** Runs the steps after the first {@code done}. */
+  void runFrom(int done, Sql sql) throws SQLException {
     sql.execute("CREATE TABLE IF NOT EXISTS balsa_state (applied_index BIGINT, owner VARCHAR)");
     sql.execute(
         "INSERT INTO balsa_state SELECT 0, '' WHERE NOT EXISTS (SELECT 1 FROM balsa_state)");
     sql.execute(
         "CREATE TABLE IF NOT EXISTS balsa_sessions (id VARBINARY PRIMARY KEY, content VARBINARY)");
     sql.execute("CREATE TABLE IF NOT EXISTS balsa_schema (step INTEGER PRIMARY KEY, ddl VARCHAR)");
-    for (int i = countStored(sql); i < steps.size(); i++) {
+    for (int i = done; i < steps.size(); i++) {
       try {
         sql.execute(steps.get(i));
       } catch (SQLException e) {
@@ -31,17 +51,89 @@ record Schema(List<String> steps) {
     }
   }
 
-  private int countStored(Sql sql) throws SQLException {
-    List<String> stored =
-        sql.query("SELECT ddl FROM balsa_schema ORDER BY step", row -> row.getString(1));
-    for (int i = 0; i < Math.min(stored.size(), steps.size()); i++) {
-      // An edited step would run only on new members, which would then differ from the others.
-      if (!stored.get(i).replaceAll("\\s", "").equals(steps.get(i).replaceAll("\\s", ""))) {
-        throw new SQLException(
-            "schema step %s is \"%s\", but the database has run \"%s\"; restore that step, and append a new one"
-                .formatted(i + 1, steps.get(i), stored.get(i)));
+  Schema prefix(int count) {
+    return new Schema(database, steps.subList(0, Math.min(count, steps.size())));
+  }
+
+  /** A step may hold several statements. */
+  List<SqlText> statementsOf(int step) {
+    return database.parse(steps.get(step)).statements();
+  }
+
+  List<SqlText> statements() {
+    return steps.stream().flatMap(step -> database.parse(step).statements().stream()).toList();
+  }
+
+  boolean mentions(String name) {
+    return !name.isEmpty() && steps.stream().anyMatch(step -> database.parse(step).mentions(name));
+  }
+
+  /**
+   * The name of the object if the statement creates one of this kind, such as TABLE; or else empty.
+   */
+  static String created(SqlText statement, String kind) {
+    int i = 1;
+    while (statement.isAny(
+        i,
+        "OR",
+        "REPLACE",
+        "FORCE",
+        "UNIQUE",
+        "VIRTUAL",
+        "MEMORY",
+        "CACHED",
+        "HASH",
+        "SPATIAL",
+        "NULLS",
+        "NOT",
+        "ALL",
+        "DISTINCT")) {
+      i++;
+    }
+    return statement.has(0, "CREATE") && statement.has(i, kind)
+        ? statement.name(statement.objectAt(i + 1))
+        : "";
+  }
+
+  /** The views that depend on something that is not replicated, each with that. */
+  Map<String, String> localViews() {
+    Map<String, String> views = new LinkedHashMap<>();
+    for (SqlText statement : statements()) {
+      String view = created(statement, "VIEW");
+      if (!view.isEmpty()) {
+        views.remove(view);
+        String input = database.localInput(statement);
+        for (Map.Entry<String, String> other : views.entrySet()) {
+          input = input == null && statement.mentions(other.getKey()) ? other.getValue() : input;
+        }
+        if (input != null) {
+          views.put(view, input);
+        }
+      } else if (statement.has(0, "DROP", "VIEW")) {
+        views.remove(statement.name(statement.objectAt(2)));
       }
     }
-    return stored.size();
+    return views;
+  }
+
+  /** They are stored in the log, so their computation must never change. */
+  List<Long> fingerprints() {
+    MessageDigest sha256 = sha256();
+    return steps.stream()
+        .map(step -> withoutSpace(step).getBytes(StandardCharsets.UTF_8))
+        .map(bytes -> ByteBuffer.wrap(sha256.digest(bytes)).getLong())
+        .toList();
+  }
+
+  static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JVM has SHA-256", e);
+    }
+  }
+
+  private static String withoutSpace(String step) {
+    return step.replaceAll("\\s", "");
   }
 }

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The embedded database of a {@link JdbcMachine}. All members must use the same. Immutable. */
 @NullMarked
@@ -50,20 +55,80 @@ public abstract class SqlDatabase {
     }
   }
 
+  abstract boolean isH2();
+
+  SqlText parse(String text) {
+    return SqlText.of(text, isH2());
+  }
+
   /** Opens or creates the database. */
-  abstract Sql connect(Path file) throws SQLException;
+  abstract Sql connect(Path file) throws IOException, SQLException;
 
   /** The names of all tables, but for the database's internal ones. */
-  abstract List<String> tables(Sql sql);
+  abstract List<String> tables(Sql sql) throws SQLException;
 
   /** Refuses a schema that this database cannot replicate. */
-  void checkSchema(Sql sql) throws SQLException {}
+  void checkSchema(Sql sql, Path file) throws IOException, SQLException {}
+
+  /** Makes sure that a later flush covers what an earlier, failed one may have lost. */
+  void recover(Sql sql) throws SQLException {}
+
+  /** Returns whether it could stop at the savepoint; if not, the transaction is new and empty. */
+  abstract boolean rollBack(Sql sql, boolean hasSavepoint) throws SQLException;
+
+  /** Whether the text reads the current time. */
+  abstract boolean usesClock(SqlText text);
+
+  /** The first function or table in the text whose value is not replicated, but for the clock. */
+  abstract @Nullable String localInput(SqlText text);
+
+  /** Makes this connection behave like that of every other member, whatever steps ran on it. */
+  abstract StrictMode enterStrictMode(
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path file)
+      throws IOException, SQLException;
+
+  /**
+   * What the statement has violated; null for any other failure. Names come from {@code agreed}.
+   */
+  abstract @Nullable Violation violation(
+      Sql sql, SQLException failure, SqlText statement, Schema agreed) throws SQLException;
+
+  /** The corruption or passing fault that the driver reports, if any. */
+  abstract @Nullable IOException storageFault(SQLException failure);
+
+  /** As {@link #storageFault}, for a chain of causes. An I/O error counts as one that can pass. */
+  @Nullable IOException faultIn(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof CorruptDataException || cause instanceof TransientStorageException) {
+        return (IOException) cause;
+      }
+      IOException fault = cause instanceof SQLException driver ? storageFault(driver) : null;
+      if (fault != null) {
+        return fault;
+      }
+    }
+    return failure instanceof IOException
+        ? new TransientStorageException("cannot access " + fileName + ": " + failure, failure)
+        : null;
+  }
+
+  /** Checks a checkpoint's file without changing it. */
+  abstract void verify(Path file) throws IOException, SQLException;
+
+  /** A view of the committed rows that later commits do not change. */
+  abstract Snapshot canonicalState(Sql sql, Path file) throws SQLException;
+
+  /** Whether the library owns this table. Its rows depend on the batches, or on the member. */
+  static boolean isInternal(String table) {
+    return Set.of("BALSA_STATE", "BALSA_SESSIONS", "BALSA_SCHEMA").contains(SqlText.upper(table));
+  }
 
   /** Makes the last commit durable. */
   abstract void flush(Sql sql, Path file) throws IOException, SQLException;
 
   /** Captures the committed state, to be written into an empty directory. */
-  abstract Checkpoint checkpoint(Sql sql, Path file, Path directory) throws SQLException;
+  abstract Checkpoint checkpoint(Sql sql, Path file, Path directory)
+      throws IOException, SQLException;
 
   /** Never for a file that the database has locked: closing any descriptor drops POSIX locks. */
   static void sync(Path path) throws IOException {

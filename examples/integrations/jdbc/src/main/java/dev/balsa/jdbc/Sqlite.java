@@ -1,21 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DurableStateMachine.Checkpoint;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Properties;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
 
-/** Durability and checkpoints with SQLite. */
+/** Durability, checkpoints and errors with SQLite. */
 @NullMarked
 final class Sqlite extends SqlDatabase {
+  private static final Set<Integer> CORRUPT_CODES = Set.of(11, 26); // CORRUPT and NOTADB
+
+  /**
+   * BUSY, NOMEM, IOERR, FULL, CANTOPEN and PROTOCOL. Some can end the transaction even in a SELECT.
+   */
+  private static final Set<Integer> PASSING_CODES = Set.of(5, 7, 10, 13, 14, 15);
+
   Sqlite() {
     super("state.sqlite");
+  }
+
+  @Override
+  boolean isH2() {
+    return false;
   }
 
   @Override
@@ -33,10 +52,101 @@ final class Sqlite extends SqlDatabase {
   }
 
   @Override
-  List<String> tables(Sql sql) {
-    return sql.query(
-        "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT GLOB 'sqlite_*'",
-        row -> row.getString(1));
+  List<String> tables(Sql sql) throws SQLException {
+    // A virtual table stands for its shadow tables, whose content depends on the batches.
+    return sql.strings(
+        "SELECT name FROM pragma_table_list WHERE schema = 'main' AND type IN ('table', 'virtual') AND name NOT GLOB 'sqlite_*'");
+  }
+
+  @Override
+  boolean rollBack(Sql sql, boolean hasSavepoint) throws SQLException {
+    // OR ROLLBACK and RAISE(ROLLBACK) have ended the transaction already.
+    if (hasSavepoint && succeeds(sql, "ROLLBACK TO balsa", "no such savepoint")) {
+      return true;
+    }
+    var unused = succeeds(sql, "ROLLBACK", "no transaction is active");
+    sql.execute("BEGIN");
+    return false;
+  }
+
+  private static boolean succeeds(Sql sql, String text, String expectedError) throws SQLException {
+    try {
+      sql.execute(text);
+      return true;
+    } catch (SQLException e) {
+      if (String.valueOf(e.getMessage()).contains(expectedError)) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  boolean usesClock(SqlText text) {
+    return SqliteFunctions.usesClock(text);
+  }
+
+  @Override
+  @Nullable String localInput(SqlText text) {
+    return SqliteFunctions.localInput(text);
+  }
+
+  @Override
+  StrictMode enterStrictMode(
+      Sql sql, Journal journal, Schema schema, boolean hasRunSteps, Path file) throws SQLException {
+    return new SqliteStrictMode(sql, journal, schema);
+  }
+
+  @Override
+  @Nullable Violation violation(Sql sql, SQLException failure, SqlText statement, Schema agreed)
+      throws SQLException {
+    return failure instanceof SQLiteException error
+        ? new SqliteViolations(sql, agreed).of(error, statement)
+        : null;
+  }
+
+  @Override
+  @Nullable IOException storageFault(SQLException failure) {
+    int code = failure.getErrorCode() & 0xff;
+    if (CORRUPT_CODES.contains(code)) {
+      return new CorruptDataException(fileName + " is corrupt: " + failure.getMessage(), failure);
+    }
+    return PASSING_CODES.contains(code)
+        ? new TransientStorageException(fileName + ": " + failure.getMessage(), failure)
+        : null;
+  }
+
+  /** A failed fsync can leave pages in the cache that no later one writes, so they are copied. */
+  @Override
+  void recover(Sql sql) throws SQLException {
+    sql.connection().setAutoCommit(true);
+    if (!sql.strings("PRAGMA wal_checkpoint(TRUNCATE)").equals(List.of("0"))) {
+      throw new SQLiteException("a reader still uses the WAL", SQLiteErrorCode.SQLITE_BUSY);
+    }
+    sql.connection().setAutoCommit(false);
+  }
+
+  @Override
+  void verify(Path file) throws IOException, SQLException {
+    // Immutable, so that SQLite creates no WAL and no lock file beside it.
+    try (Sql copy =
+        new Sql(
+            DriverManager.getConnection("jdbc:sqlite:" + file.toUri() + "?mode=ro&immutable=1"))) {
+      copy.execute("PRAGMA ignore_check_constraints = ON"); // they could read the clock
+      String finding = copy.strings("PRAGMA integrity_check(1)").get(0);
+      if (!finding.equals("ok")) {
+        throw new CorruptDataException(finding.replaceAll("\\p{Cntrl}", " "), null);
+      }
+      // An empty file is a valid database.
+      if (!tables(copy).contains("balsa_state")) {
+        throw new CorruptDataException("it has no table balsa_state", null);
+      }
+    }
+  }
+
+  @Override
+  Snapshot canonicalState(Sql sql, Path file) throws SQLException {
+    return new SqliteState(this, reader(file));
   }
 
   @Override
@@ -47,22 +157,26 @@ final class Sqlite extends SqlDatabase {
       sync(file.resolveSibling(fileName + "-wal"));
     } catch (IOException e) {
       // A second fsync could report success for pages that the first one lost.
-      sql.fail(e);
+      sql.fail(new TransientStorageException("cannot sync the WAL of " + file + ": " + e, e));
       throw e;
     }
   }
 
   @Override
   Checkpoint checkpoint(Sql sql, Path file, Path directory) throws SQLException {
+    return new Backup(reader(file), directory.resolve(fileName).toAbsolutePath());
+  }
+
+  private Sql reader(Path file) throws SQLException {
     Sql reader = connect(file);
     try {
-      // The first read fixes what the transaction sees, so later batches stay out of the copy.
+      // The first read fixes what the transaction sees, so later batches stay out of it.
       var unused = tables(reader);
-    } catch (RuntimeException e) {
+      return reader;
+    } catch (SQLException | RuntimeException e) {
       reader.close();
       throw e;
     }
-    return new Backup(reader, directory.resolve(fileName).toAbsolutePath());
   }
 
   /** Copies pages. VACUUM INTO could renumber rowids, and the replicas would differ. */
@@ -72,15 +186,19 @@ final class Sqlite extends SqlDatabase {
       try {
         int code =
             reader
-                .connection
+                .connection()
                 .unwrap(SQLiteConnection.class)
                 .getDatabase()
                 .backup("main", target.toString(), null);
         if (code != 0) {
-          throw new SQLException("SQLite result code " + code);
+          throw new SQLException("SQLite result code " + code, null, code);
         }
       } catch (SQLException e) {
-        throw new IOException("cannot write " + target + ": " + e.getMessage(), e);
+        String message = "cannot write " + target + ": " + e.getMessage();
+        // Pages are copied unread, so corruption shows only when the copy is verified.
+        throw PASSING_CODES.contains(e.getErrorCode() & 0xff)
+            ? new TransientStorageException(message, e)
+            : new IOException(message, e);
       }
     }
 

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The writes of the open transaction, with which the last command can be undone: roll back, and run
+ * the earlier writes again. A savepoint per command would copy every page that the command touches,
+ * and would not survive SQLite's OR ROLLBACK. Not thread-safe.
+ */
+@NullMarked
+final class Journal {
+  private static final long MAX_BYTES = 32 << 20;
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Write(String text, @Nullable Object[] values, SqlClock clock) {}
+
+  private final SqlDatabase database;
+  private final Sql sql;
+  private final List<Write> writes = new ArrayList<>();
+  private long bytes;
+
+  /** How many of the writes precede the savepoint; -1 without one. */
+  private int saved = -1;
+
+  /** Whether the writes go back to the start of the transaction. */
+  private boolean isComplete = true;
+
+  private int writesAtMark;
+  private long bytesAtMark;
+
+  Journal(SqlDatabase database, Sql sql) {
+    this.database = database;
+    this.sql = sql;
+  }
+
+  /** Called before the write runs. */
+  void add(String text, @Nullable Object[] values, SqlClock clock) {
+    bytes += 64 + text.length();
+    for (Object value : values) {
+      bytes +=
+          24
+              + (value instanceof byte[] array
+                  ? array.length
+                  : value instanceof String string ? 2L * string.length() : 0);
+    }
+    // Past the bound the current command can still be undone, since its own writes are not
+    // repeated.
+    if (bytes <= MAX_BYTES) {
+      writes.add(new Write(text, values, clock));
+    }
+  }
+
+  /** Runs and records a write of the library. */
+  void run(String text) throws SQLException {
+    Object[] none = {};
+    add(text, none, SqlClock.LOCAL);
+    var unused = sql.run(text, none, Journal::execute);
+  }
+
+  /** Marks the point to which {@link #undo} returns. */
+  void mark() throws SQLException {
+    if (bytes > MAX_BYTES) {
+      writes.clear();
+      bytes = 0;
+      isComplete = false;
+      save();
+    }
+    writesAtMark = writes.size();
+    bytesAtMark = bytes;
+  }
+
+  /** Spares the writes so far from being repeated. */
+  void save() throws SQLException {
+    if (saved >= 0) {
+      sql.execute("RELEASE SAVEPOINT balsa");
+    }
+    sql.execute("SAVEPOINT balsa");
+    saved = writes.size();
+  }
+
+  void undo(@Nullable StrictMode strict) throws SQLException {
+    if (bytes == bytesAtMark) {
+      return;
+    }
+    if (!database.rollBack(sql, saved >= 0)) {
+      if (!isComplete) {
+        throw new IllegalStateException(
+            "a ROLLBACK clause has discarded a batch with over %s bytes of writes; use ABORT in its place, and restart the group"
+                .formatted(MAX_BYTES));
+      }
+      saved = -1;
+    }
+    writes.subList(writesAtMark, writes.size()).clear();
+    bytes = bytesAtMark;
+    for (Write write : writes.subList(Math.max(saved, 0), writes.size())) {
+      if (strict != null) {
+        strict.beforeRepeat(write.clock);
+      }
+      var unused = sql.run(write.text, write.values, Journal::execute);
+    }
+    save(); // or a batch of many rejections would take quadratic time
+  }
+
+  private static boolean execute(PreparedStatement statement) throws SQLException {
+    boolean hasRows = statement.execute();
+    if (hasRows) {
+      statement.getResultSet().close(); // RETURNING has made all its changes before the first row
+    }
+    return hasRows;
+  }
+
+  /** After a commit. */
+  void clear() {
+    writes.clear();
+    bytes = 0;
+    saved = -1;
+    isComplete = true;
+    writesAtMark = 0;
+    bytesAtMark = 0;
+  }
+}

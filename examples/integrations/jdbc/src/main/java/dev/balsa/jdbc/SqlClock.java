@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.time.Instant;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the clock of a statement shows in strict mode.
+ *
+ * @param millis the replicated time; 0 if the group has none
+ * @param mustAgree whether the statement may change the state, so that all members must see the
+ *     same
+ */
+@NullMarked
+record SqlClock(long millis, boolean mustAgree) {
+  static final SqlClock LOCAL = new SqlClock(0, false);
+
+  /** Null if the statement must not read the clock. */
+  @Nullable Instant read() {
+    if (millis != 0) {
+      return Instant.ofEpochMilli(millis);
+    }
+    return mustAgree ? null : Instant.now();
+  }
+}

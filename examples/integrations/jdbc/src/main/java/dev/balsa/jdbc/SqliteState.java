@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import java.io.BufferedOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Streams the rows that one read transaction sees, in an order that does not depend on the pages.
+ */
+@NullMarked
+record SqliteState(SqlDatabase database, Sql reader) implements Snapshot {
+  @Override
+  public void writeTo(OutputStream stream) throws IOException {
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, 1 << 16));
+    try {
+      Set<String> tables = new TreeSet<>(database.tables(reader));
+      tables.addAll(
+          reader.strings("SELECT name FROM sqlite_master WHERE name = 'sqlite_sequence'"));
+      for (String table : tables) {
+        if (!SqlDatabase.isInternal(table)) {
+          writeBytes(table.getBytes(StandardCharsets.UTF_8), out);
+          writeRows(select(table), out);
+        }
+      }
+    } catch (SQLException e) {
+      IOException fault = database.faultIn(e);
+      throw fault != null ? fault : new IOException("cannot read the rows: " + e.getMessage(), e);
+    }
+    out.flush();
+  }
+
+  /** In the order of the table's own B-tree, so that SQLite need not sort. */
+  private String select(String table) throws SQLException {
+    String from = " FROM " + SqlText.quote(table);
+    if (table.equals("sqlite_sequence")) {
+      return "SELECT name, seq" + from + " ORDER BY name";
+    }
+    List<String> key =
+        reader.query(
+            "SELECT c.name, c.coll, c.desc FROM pragma_table_list(?1) t, pragma_index_list(?1) i, pragma_index_xinfo(i.name) c"
+                + " WHERE t.wr AND i.origin = 'pk' AND c.key ORDER BY c.seqno",
+            row ->
+                SqlText.quote(row.getString(1))
+                    + " COLLATE "
+                    + SqlText.quote(row.getString(2))
+                    + (row.getBoolean(3) ? " DESC" : ""),
+            table);
+    if (!key.isEmpty()) {
+      return "SELECT *" + from + " ORDER BY " + String.join(", ", key);
+    }
+    String rowid = rowidName(reader, table);
+    return rowid == null
+        ? "SELECT *" + from + " NOT INDEXED"
+        : "SELECT " + rowid + ", *" + from + " ORDER BY 1";
+  }
+
+  /** Null if columns hide all three names of the rowid. */
+  static @Nullable String rowidName(Sql sql, String table) throws SQLException {
+    List<String> columns = sql.strings("SELECT lower(name) FROM pragma_table_xinfo(?)", table);
+    return Stream.of("_rowid_", "rowid", "oid")
+        .filter(name -> !columns.contains(name))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private void writeRows(String select, DataOutputStream out) throws IOException, SQLException {
+    try (Statement statement = reader.connection().createStatement();
+        ResultSet row = statement.executeQuery(select)) {
+      int columns = row.getMetaData().getColumnCount();
+      while (row.next()) {
+        out.writeByte('r');
+        for (int i = 1; i <= columns; i++) {
+          writeValue(row, i, out);
+        }
+      }
+      out.writeByte('e');
+    }
+  }
+
+  private static void writeValue(ResultSet row, int column, DataOutputStream out)
+      throws IOException, SQLException {
+    Object value = row.getObject(column);
+    if (value == null) {
+      out.writeByte('n');
+    } else if (value instanceof Double real) {
+      out.writeByte('d');
+      out.writeDouble(real);
+    } else if (value instanceof Number integer) {
+      out.writeByte('i');
+      out.writeLong(integer.longValue());
+    } else {
+      out.writeByte(value instanceof String ? 't' : 'b');
+      // The stored bytes, since text need not be valid UTF-8.
+      writeBytes(
+          value instanceof byte[] blob
+              ? blob
+              : Objects.requireNonNullElse(row.getBytes(column), new byte[0]),
+          out);
+    }
+  }
+
+  private static void writeBytes(byte[] bytes, DataOutputStream out) throws IOException {
+    out.writeInt(bytes.length);
+    out.write(bytes);
+  }
+
+  @Override
+  public void release() {
+    reader.close();
+  }
+}

@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.Collation;
+
+/** Strict mode on one SQLite connection. Not thread-safe. */
+@NullMarked
+final class SqliteStrictMode implements StrictMode {
+  private static final int MAX_CACHED = 256;
+
+  /** The defaults of the pragmas that change results. */
+  private static final List<String> PRAGMAS =
+      List.of(
+          "recursive_triggers = OFF",
+          "case_sensitive_like = OFF",
+          "reverse_unordered_selects = OFF",
+          "ignore_check_constraints = OFF",
+          "defer_foreign_keys = OFF",
+          "count_changes = OFF",
+          "automatic_index = ON",
+          "trusted_schema = ON");
+
+  private final Sql sql;
+  private final Journal journal;
+  private final Schema schema;
+  private final SqliteFunctions functions;
+
+  /**
+   * An empty database in memory with the same schema. EXPLAIN on the real connection would reset
+   * changes(), and only on a member that has not cached the statement.
+   */
+  private final Sql model;
+
+  private final Map<String, String> localViews;
+  private final Map<Integer, String> tablesByRootPage = new HashMap<>();
+  private final Map<String, SqliteProgram> programs = new HashMap<>();
+
+  /** Tables whose rowids are known to be far below the maximum. */
+  private final Set<String> lowRowids = new HashSet<>();
+
+  private final Map<String, String> highestRowidQueries = new HashMap<>();
+  private final boolean hasDeferredKeys;
+  private boolean hasUncheckedWrites = true;
+  private boolean hasCompared;
+
+  /** Whether last_insert_rowid() and changes() still show what preceded this entry. */
+  private boolean isLastRowidStale = true;
+
+  private boolean areChangesStale = true;
+
+  SqliteStrictMode(Sql sql, Journal journal, Schema schema) throws SQLException {
+    this.sql = sql;
+    this.journal = journal;
+    this.schema = schema;
+    this.localViews = schema.localViews();
+    this.hasDeferredKeys = schema.mentions("DEFERRED");
+    forgetConnectionSteps();
+    journal.run("CREATE TEMP TABLE balsa_reset (unused)");
+    if (hasDeferredKeys) {
+      createProbe();
+    }
+    journal.save();
+    this.model = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:?foreign_keys=true"));
+    try {
+      copySchema();
+      this.functions = new SqliteFunctions(sql.connection(), model);
+    } catch (SQLException e) {
+      model.close();
+      throw e;
+    }
+  }
+
+  private void copySchema() throws SQLException {
+    for (String definition :
+        sql.strings(
+            "SELECT sql FROM sqlite_master WHERE sql IS NOT NULL AND name NOT GLOB 'sqlite_*'"
+                + " AND tbl_name NOT IN (SELECT name FROM pragma_table_list WHERE type = 'shadow') ORDER BY rowid")) {
+      model.execute(definition);
+    }
+    model.commit();
+    model
+        .query(
+            "SELECT rootpage, tbl_name FROM sqlite_master WHERE rootpage > 0",
+            row -> Map.entry(row.getInt(1), row.getString(2)))
+        .forEach(entry -> tablesByRootPage.put(entry.getKey(), entry.getValue()));
+  }
+
+  /** Only a member that has not restarted since such a step still has its effect. */
+  private void forgetConnectionSteps() throws SQLException {
+    if (schema.mentions("PRAGMA")) {
+      for (String pragma : PRAGMAS) {
+        sql.execute("PRAGMA " + pragma);
+      }
+    }
+    for (String drop :
+        sql.query(
+            "SELECT type, name FROM sqlite_temp_master WHERE type <> 'index' AND name NOT GLOB 'sqlite_*'",
+            row ->
+                "DROP "
+                    + row.getString(1)
+                    + " IF EXISTS temp."
+                    + SqlText.quote(row.getString(2)))) {
+      journal.run(drop);
+    }
+  }
+
+  @Override
+  public void beginEntry(boolean isAfterUndo) {
+    isLastRowidStale = true;
+    areChangesStale = true;
+    if (isAfterUndo) {
+      lowRowids.clear();
+    }
+  }
+
+  @Override
+  public void beforeRepeat(SqlClock clock) {
+    functions.clock = clock;
+    functions.pure = Set.of();
+  }
+
+  @Override
+  public <T> T run(
+      Statements.Parsed statement,
+      @Nullable Object[] values,
+      SqlClock clock,
+      Sql.Execution<T> execution)
+      throws SQLException {
+    String text = statement.text().source;
+    if (!clock.mustAgree()) {
+      return call(text, values, clock, Set.of(), execution);
+    }
+    SqliteProgram program = programOf(statement.text());
+    if (program.localInput != null) {
+      throw new Violation.Found(Violation.localInput(program.localInput));
+    }
+    resetCounters(statement.isWrite(), program);
+    if (!statement.isWrite()) {
+      return call(text, values, clock, program.pureFunctions, execution);
+    }
+    requireFreeRowids(program, statement.text(), values);
+    journal.add(text, values, clock);
+    hasUncheckedWrites = true;
+    T result = call(text, values, clock, program.pureFunctions, execution);
+    if (program.setsRowids) {
+      lowRowids.removeAll(program.writtenTables);
+    }
+    requireFreeRowids(program, statement.text(), values);
+    return result;
+  }
+
+  private <T> T call(
+      String text,
+      @Nullable Object[] values,
+      SqlClock clock,
+      Set<String> pure,
+      Sql.Execution<T> execution)
+      throws SQLException {
+    Set<String> outer = functions.pure; // a row mapper may run statements
+    functions.clock = clock;
+    functions.pure = pure;
+    functions.failure = null;
+    try {
+      return sql.run(text, values, execution);
+    } catch (SQLException e) {
+      throw Objects.requireNonNullElse(functions.failure, e);
+    } finally {
+      functions.pure = outer;
+    }
+  }
+
+  private SqliteProgram programOf(SqlText text) throws SQLException {
+    SqliteProgram program = programs.get(text.source);
+    if (program == null) {
+      // It fails for an attached database, as the statement does on a member that has restarted.
+      program = new SqliteProgram(model, text.source, tablesByRootPage);
+      for (Map.Entry<String, String> view : localViews.entrySet()) {
+        if (text.mentions(view.getKey())) {
+          program.localInput = view.getValue();
+        }
+      }
+      // A full-text table writes its buffer with statements of its own, at times that depend on the
+      // batch.
+      if (program.usesChanges
+          && schema.statements().stream().anyMatch(step -> step.has(0, "CREATE", "VIRTUAL"))) {
+        program.localInput = "CHANGES() in a database with a virtual table";
+      }
+      if (programs.size() >= MAX_CACHED) {
+        programs.clear();
+      }
+      programs.put(text.source, program);
+    }
+    return program;
+  }
+
+  /** Starts each entry with both at 0, as on a new connection. Only a write can set them. */
+  private void resetCounters(boolean isWrite, SqliteProgram program) throws SQLException {
+    if (isLastRowidStale && (isWrite || program.usesLastRowid)) {
+      journal.run("REPLACE INTO temp.balsa_reset (rowid) VALUES (0)");
+      isLastRowidStale = false;
+      areChangesStale = true;
+    }
+    if (areChangesStale && program.usesChanges) {
+      journal.run("DELETE FROM temp.balsa_reset WHERE 0");
+    }
+    areChangesStale &= !isWrite;
+  }
+
+  /**
+   * Once a table has the largest rowid, SQLite picks the next at random, or reports a full disk.
+   */
+  private void requireFreeRowids(SqliteProgram program, SqlText text, @Nullable Object[] values)
+      throws SQLException {
+    for (Map.Entry<String, Boolean> entry : program.generatedRowids.entrySet()) {
+      String table = entry.getKey();
+      if (lowRowids.contains(table) || !(entry.getValue() || mayHaveNull(text, values))) {
+        continue;
+      }
+      long highest = highestRowid(table);
+      if (highest == Long.MAX_VALUE) {
+        throw new Violation.Found(
+            Violation.refused(
+                "the table "
+                    + table
+                    + " has reached the largest rowid, so SQLite cannot generate the next; give the id in the INSERT"));
+      } else if (highest < Long.MAX_VALUE / 2) {
+        lowRowids.add(table);
+      }
+    }
+  }
+
+  private static boolean mayHaveNull(SqlText text, @Nullable Object[] values) {
+    return Arrays.asList(values).contains(null) || text.containsAny("NULL", "SELECT");
+  }
+
+  private long highestRowid(String table) throws SQLException {
+    String query = highestRowidQueries.get(table);
+    if (query == null) {
+      String rowid = Objects.requireNonNullElse(SqliteState.rowidName(sql, table), "0");
+      query = "SELECT max(" + rowid + ") FROM " + SqlText.quote(table);
+      if (tablesByRootPage.containsValue("sqlite_sequence")) {
+        query +=
+            " UNION ALL SELECT seq FROM sqlite_sequence WHERE name = '"
+                + table.replace("'", "''")
+                + "'";
+      }
+      highestRowidQueries.put(table, query);
+    }
+    return Collections.max(sql.query(query, row -> row.getLong(1)));
+  }
+
+  /**
+   * SQLite counts the open violations of deferred keys, but the driver cannot read that counter,
+   * and foreign_key_check reads whole tables. When a child row is deleted, SQLite looks up its
+   * parent only if the counter is not zero, and a collation observes that lookup.
+   */
+  private void createProbe() throws SQLException {
+    Collation.create(
+        sql.connection(),
+        "balsa_probe",
+        new Collation() {
+          @Override
+          protected int xCompare(String one, String other) {
+            hasCompared = true;
+            return 0;
+          }
+        });
+    journal.run("CREATE TEMP TABLE balsa_parent (id TEXT COLLATE balsa_probe PRIMARY KEY)");
+    journal.run(
+        "CREATE TEMP TABLE balsa_child (id TEXT REFERENCES balsa_parent DEFERRABLE INITIALLY DEFERRED)");
+    journal.run("INSERT INTO temp.balsa_parent VALUES ('probe')");
+  }
+
+  @Override
+  public void checkDeferred() throws SQLException {
+    if (!hasDeferredKeys || !hasUncheckedWrites) {
+      return;
+    }
+    hasUncheckedWrites = false;
+    sql.update("INSERT INTO temp.balsa_child VALUES ('probe')");
+    hasCompared = false;
+    sql.update("DELETE FROM temp.balsa_child WHERE 1");
+    Violation violation = hasCompared ? new SqliteViolations(sql, schema).deferred() : null;
+    if (violation != null) {
+      throw new Violation.Found(violation);
+    }
+  }
+
+  @Override
+  public void close() {
+    model.close();
+  }
+}

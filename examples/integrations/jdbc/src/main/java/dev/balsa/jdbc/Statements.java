@@ -1,0 +1,365 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.raft.service.GroupSettings;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.spi.MachineContext;
+import java.io.IOException;
+import java.sql.PreparedStatement;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the application's statements on one connection, and decides what a failure means: a rejected
+ * command, a fault of the storage, or a stop. Not thread-safe.
+ */
+@NullMarked
+final class Statements implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+  private static final int MAX_CACHED = 256;
+  private static final Pattern QUOTES_AND_COMMENTS =
+      Pattern.compile("(?s)'[^']*'|\"[^\"]*\"|--[^\\n]*|/\\*.*?\\*/");
+  private static final Pattern ONE_DATA_STATEMENT =
+      Pattern.compile(
+          "(?i)[\\s(]*(SELECT|INSERT|UPDATE|DELETE|MERGE|REPLACE|WITH|VALUES)\\b[^;]*+[;\\s]*");
+
+  /** The machine's replicated values, as of the entry that is being applied. */
+  interface Group {
+    GroupSettings settings();
+
+    /** The index of the entry that may change the state now; 0 in a read. */
+    long index();
+
+    long timeMillis();
+  }
+
+  /**
+   * A statement with what its text shows.
+   *
+   * @param localInput a function or table in it that is not replicated, if any
+   */
+  record Parsed(SqlText text, boolean isWrite, boolean usesClock, @Nullable String localInput) {}
+
+  final Sql sql;
+  private final SqlDatabase database;
+  private final Schema schema;
+  private final boolean hasRunSteps;
+  private final MachineContext context;
+  private final Group group;
+  private final Journal journal;
+  private final Map<String, Parsed> parsed = new HashMap<>();
+  private final Set<String> warnings = new HashSet<>();
+  private @Nullable StrictMode strict;
+  private long entryIndex;
+  private boolean isInCommand;
+
+  /** Set once the current command is rejected. Catching the exception does not take that back. */
+  private @Nullable RejectedException rejection;
+
+  /**
+   * @param schema the steps that the database has run
+   * @param hasRunSteps whether any of them ran on this connection
+   */
+  Statements(
+      SqlDatabase database,
+      Sql sql,
+      Schema schema,
+      boolean hasRunSteps,
+      MachineContext context,
+      Group group) {
+    this.database = database;
+    this.sql = sql;
+    this.schema = schema;
+    this.hasRunSteps = hasRunSteps;
+    this.context = context;
+    this.group = group;
+    this.journal = new Journal(database, sql);
+  }
+
+  int update(String text, @Nullable Object[] parameters) {
+    return run(text, parameters, PreparedStatement::executeUpdate);
+  }
+
+  <T> List<T> query(int limit, String text, RowMapper<T> mapper, @Nullable Object[] parameters) {
+    boolean isGuarded = group.settings().isStrict() || (context.isStrict() && group.index() == 0);
+    return run(text, parameters, Sql.rows(limit, mapper, isGuarded ? GuardedRow::of : row -> row));
+  }
+
+  <R> R runCommand(Callable<R> command) throws Exception {
+    try {
+      beginEntry();
+      isInCommand = true;
+      R result = command.call();
+      requireUsable(); // apply may have caught a failure
+      checkDeferred();
+      return result;
+    } catch (Exception e) {
+      // The application may translate a violation into a rejection of its own.
+      boolean isOwnRejection = e instanceof RejectedException;
+      if (isOwnRejection || rejection != null) {
+        sql.requireIntact(); // a local failure must not become the command's result
+      }
+      sql.fail(new IllegalStateException("a command has failed and was not undone", e));
+      throw rejection == null || isOwnRejection ? e : rejection;
+    } finally {
+      isInCommand = false;
+      rejection = null;
+    }
+  }
+
+  void undoCommand() {
+    sql.resume();
+    try {
+      journal.undo(strict);
+    } catch (SQLException e) {
+      throw stop("cannot undo the command", e);
+    } catch (RuntimeException e) {
+      sql.fail(e);
+      throw e;
+    }
+    if (strict != null) {
+      strict.beginEntry(/* isAfterUndo= */ true);
+    }
+  }
+
+  void commit() throws SQLException {
+    sql.commit();
+    journal.clear();
+    entryIndex = 0;
+  }
+
+  /** Sets up the connection for strict mode, if the group has turned that on. */
+  void followSettings() {
+    if (strict == null && group.settings().isStrict()) {
+      sql.requireIntact();
+      try {
+        strict =
+            database.enterStrictMode(
+                sql, journal, schema, hasRunSteps, context.directory().resolve(database.fileName));
+      } catch (SQLException | IOException e) {
+        throw stop("cannot turn on strict mode", e);
+      }
+    }
+  }
+
+  private void beginEntry() {
+    entryIndex = group.index();
+    followSettings();
+    try {
+      journal.mark();
+    } catch (SQLException e) {
+      throw stop("cannot set a savepoint", e);
+    }
+    checkDeferred(); // what onTime has left must not count against the next command
+    if (strict != null) {
+      strict.beginEntry(/* isAfterUndo= */ false);
+    }
+  }
+
+  private void checkDeferred() {
+    try {
+      if (strict != null) {
+        strict.checkDeferred();
+      }
+    } catch (SQLException e) {
+      throw onFailure(
+          new Parsed(database.parse("the deferred checks"), true, false, null), new Object[0], e);
+    }
+  }
+
+  private <T> T run(String text, @Nullable Object[] parameters, Sql.Execution<T> execution) {
+    requireUsable();
+    boolean isInEntry = group.index() != 0;
+    if (isInEntry && group.index() != entryIndex) {
+      beginEntry();
+    }
+    followSettings();
+    Parsed statement = parse(text);
+    checkText(statement, isInEntry);
+    @Nullable Object[] values = convert(parameters, isInEntry);
+    try {
+      if (strict != null) {
+        return strict.run(
+            statement, values, new SqlClock(group.timeMillis(), isInEntry), execution);
+      }
+      if (statement.isWrite) {
+        journal.add(text, values, SqlClock.LOCAL);
+      }
+      return sql.run(text, values, execution);
+    } catch (Sql.WrongParameterCount e) {
+      throw refuse(String.valueOf(e.getMessage()));
+    } catch (SQLException e) {
+      throw onFailure(statement, parameters, e);
+    }
+  }
+
+  private void requireUsable() {
+    sql.requireIntact();
+    if (rejection != null) {
+      throw rejection;
+    }
+  }
+
+  private Parsed parse(String source) {
+    Parsed statement = parsed.get(source);
+    if (statement == null) {
+      // COMMIT would store changes without their index. SQLite ignores what follows a semicolon.
+      if (!ONE_DATA_STATEMENT
+          .matcher(QUOTES_AND_COMMENTS.matcher(source).replaceAll(" "))
+          .matches()) {
+        throw refuse(
+            "expected one SELECT, INSERT, UPDATE, DELETE, MERGE, REPLACE, WITH or VALUES statement, but got \"%s\"; put DDL into the schema, and leave transactions to the machine"
+                .formatted(source));
+      }
+      SqlText text = database.parse(source);
+      statement =
+          new Parsed(
+              text, text.writeAt() >= 0, database.usesClock(text), database.localInput(text));
+      if (parsed.size() >= MAX_CACHED) {
+        parsed.clear();
+      }
+      parsed.put(source, statement);
+    }
+    return statement;
+  }
+
+  private void checkText(Parsed statement, boolean isInEntry) {
+    if (!isInEntry) {
+      if (statement.isWrite) {
+        // A read has no replicated outcome, so the local option may decide this.
+        String reason = "a write outside apply and onTime changes one member alone";
+        if (strict != null || context.isStrict()) {
+          throw new IllegalStateException(reason + "; propose a command for " + statement.text);
+        }
+        warnOnce(reason);
+      }
+    } else if (strict != null) {
+      if (statement.localInput != null) {
+        throw refuse(Violation.localInput(statement.localInput).detail());
+      }
+    } else if (statement.localInput != null || statement.usesClock) {
+      warnOnce(
+          "a command's statement uses "
+              + (statement.usesClock ? "the clock" : statement.localInput)
+              + ", which can differ between members");
+    }
+  }
+
+  /** The reasons are fixed texts, without anything from the statement. */
+  private void warnOnce(String reason) {
+    if (warnings.size() < MAX_CACHED && warnings.add(reason)) {
+      LOG.warn("group {}: {}; the preset would prevent that", context.group(), reason);
+    }
+  }
+
+  private @Nullable Object[] convert(@Nullable Object[] parameters, boolean isInEntry) {
+    // A member of an earlier release stops at these values, so the others must not go on.
+    boolean isOriginal = isInEntry && !group.settings().isRecorded();
+    @Nullable Object[] values = new Object[parameters.length];
+    for (int i = 0; i < values.length; i++) {
+      try {
+        values[i] =
+            isOriginal
+                ? Parameters.original(parameters[i])
+                : Parameters.convert(parameters[i], database.isH2(), strict != null);
+      } catch (IllegalArgumentException e) {
+        if (isOriginal || !isInCommand) {
+          throw e;
+        }
+        throw reject(
+            RejectedException.of(
+                "invalid-parameter", "parameter " + (i + 1) + ": " + e.getMessage()));
+      }
+    }
+    return values;
+  }
+
+  /** For a cause that lies in the text alone, and so is the same under any schema. */
+  private RuntimeException refuse(String reason) {
+    return isInCommand && strict != null
+        ? reject(Violation.refused(reason).toRejection())
+        : new IllegalArgumentException(reason);
+  }
+
+  private RejectedException reject(RejectedException cause) {
+    rejection = cause;
+    return cause;
+  }
+
+  private RuntimeException onFailure(
+      Parsed statement, @Nullable Object[] parameters, SQLException cause) {
+    String what = "cannot run " + statement.text.source;
+    if (database.faultIn(cause) != null) {
+      return stop(what, cause);
+    }
+    if (isInCommand && group.settings().isRecorded()) {
+      try {
+        List<Long> agreed = group.settings().schemaSteps();
+        Violation violation =
+            cause instanceof Violation.Found found
+                ? found.violation
+                : database.violation(sql, cause, statement.text, schema.prefix(agreed.size()));
+        if (violation != null && (strict != null || isCausedByParameter(violation, parameters))) {
+          String doubt = new UnagreedSteps(schema, agreed).doubt(sql, statement.text, violation);
+          if (doubt == null) {
+            return reject(violation.toRejection());
+          }
+          // The others may accept the command, so this member can neither reject nor apply it.
+          return stop(what + " (not rejected, because " + doubt + ")", cause);
+        }
+      } catch (SQLException e) {
+        e.addSuppressed(cause);
+        return stop(what, e);
+      }
+    }
+    // A failed write may have rolled back earlier commands, so the batch must not commit even if
+    // apply catches the exception.
+    return statement.isWrite
+        ? stop(what, cause)
+        : new IllegalStateException(what + ": " + cause.getMessage(), cause);
+  }
+
+  /**
+   * A value that does not fit rejects its command even outside strict mode. SQLite binds NaN as
+   * NULL.
+   */
+  private static boolean isCausedByParameter(Violation violation, @Nullable Object[] parameters) {
+    return violation.kind() == Violation.Kind.DATA
+        ? parameters.length > 0
+        : Arrays.stream(parameters).anyMatch(Parameters::isNaN);
+  }
+
+  /**
+   * Refuses all further statements, and reports a fault of the storage that the host cannot see.
+   */
+  IllegalStateException stop(String what, Exception cause) {
+    IOException fault = database.faultIn(cause);
+    IllegalStateException failure =
+        new IllegalStateException(what + ": " + cause.getMessage(), fault == null ? cause : fault);
+    sql.fail(fault == null ? failure : fault);
+    if (fault != null && group.index() == 0) {
+      context.reportFailure(fault);
+    }
+    return failure;
+  }
+
+  @Override
+  public void close() {
+    try (sql) {
+      if (strict != null) {
+        strict.close();
+      }
+    }
+  }
+}

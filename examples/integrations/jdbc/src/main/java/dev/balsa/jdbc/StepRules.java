@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds schema steps whose effect can differ between members. */
+@NullMarked
+final class StepRules {
+  private static final Logger LOG = LoggerFactory.getLogger(JdbcMachine.class);
+
+  /** Many groups of one process share a schema, which needs one warning. */
+  private static final Set<Long> WARNED = ConcurrentHashMap.newKeySet();
+
+  private static final int MAX_WARNINGS = 1024;
+
+  private final Schema schema;
+  private final SqlDatabase database;
+  private final boolean isTimed;
+
+  StepRules(Schema schema, boolean isTimed) {
+    this.schema = schema;
+    this.database = schema.database();
+    this.isTimed = isTimed;
+  }
+
+  /**
+   * Refuses such a step if the member is strict, and otherwise warns. A step that has run cannot be
+   * edited, so it never refuses a start; strict mode contains its effect instead.
+   *
+   * @param done how many steps the database has run
+   */
+  void check(int done, boolean isStrict) throws SQLException {
+    List<SqlText> earlier = new ArrayList<>();
+    List<SqlText> old = schema.prefix(done).statements();
+    for (int step = 0; step < schema.steps().size(); step++) {
+      for (SqlText statement : schema.statementsOf(step)) {
+        String reason = dependsOnMember(statement, earlier);
+        if (reason == null && step >= done) {
+          reason = dependsOnIndex(statement, old, earlier);
+        }
+        if (reason != null && isStrict && step >= done) {
+          throw new SQLException(
+              "schema step %s is not deterministic: \"%s\" %s. If other members have run it already, start this one once without the option strict"
+                  .formatted(step + 1, statement, reason));
+        } else if (reason != null
+            && WARNED.size() < MAX_WARNINGS
+            && WARNED.add(schema.fingerprints().get(step))) {
+          LOG.warn("schema step {} is not deterministic: it {}", step + 1, reason);
+        }
+        earlier.add(statement);
+      }
+    }
+  }
+
+  private @Nullable String dependsOnMember(SqlText statement, List<SqlText> earlier) {
+    if (!isData(statement)
+        && !statement.isAny(0, "CREATE", "ALTER", "DROP", "COMMENT", "REINDEX")) {
+      return "is no DDL or write; the effect of PRAGMA, SET, ATTACH or ANALYZE depends on the connection or on when it runs, so remove it";
+    }
+    if (isTemporary(statement)) {
+      return "creates a temporary or linked object, which is not replicated; use an ordinary table";
+    }
+    String input = database.localInput(statement);
+    if (input != null) {
+      return "uses " + input + ", which can differ between members; put the value into the command";
+    }
+    if (isGenerated(statement, column -> column.containsAny("SELECT"))) {
+      return "generates a column from other rows, so a restore would change it; write the column in the commands";
+    }
+    boolean usesClock = database.usesClock(statement);
+    if (usesClock && !isTimed) {
+      return "reads the clock, as CURRENT_TIMESTAMP does; implement Timed, and SQL's clock is the replicated time";
+    }
+    boolean fillsRows = isData(statement) || isCopy(statement);
+    if (usesClock
+        ? fillsRows || statement.has(0, "ALTER") || isGenerated(statement, database::usesClock)
+        : fillsRows && reachesClock(statement, earlier)) {
+      return "reads the clock outside a command, where there is no replicated time; write a constant, or do it in a command";
+    }
+    return null;
+  }
+
+  /** Whether a default, trigger or view of a table in the statement reads the clock. */
+  private boolean reachesClock(SqlText statement, List<SqlText> earlier) {
+    List<String> names = relations(earlier).stream().filter(statement::mentions).toList();
+    return earlier.stream()
+        .anyMatch(other -> database.usesClock(other) && names.stream().anyMatch(other::mentions));
+  }
+
+  /**
+   * Members run an appended step at different log indexes. One that has lost a constraint would
+   * apply a command that the others reject, and no member would notice.
+   */
+  private static @Nullable String dependsOnIndex(
+      SqlText statement, List<SqlText> old, List<SqlText> earlier) {
+    boolean touchesOld = relations(old).stream().anyMatch(statement::mentions);
+    if (touchesOld
+        && (isCopy(statement)
+            || (isData(statement)
+                && (relations(old).contains(statement.writtenTable())
+                    || statement.containsAny("SELECT", "TRUNCATE"))))) {
+      return "reads or changes rows, which differ because members run it at different log indexes; do that in a command with @Since";
+    }
+    String dropped = statement.has(0, "DROP") ? statement.name(statement.objectAt(2)) : "";
+    boolean loosens =
+        (statement.has(0, "ALTER")
+                && touchesOld
+                && !statement.has(statement.objectAt(2) + 1, "ADD"))
+            || old.stream()
+                .anyMatch(
+                    other ->
+                        !dropped.isEmpty()
+                            && (dropped.equals(Schema.created(other, "TRIGGER"))
+                                || dropped.equals(Schema.created(other, "DOMAIN"))
+                                || (other.has(1, "UNIQUE")
+                                    && dropped.equals(Schema.created(other, "INDEX")))))
+            || isRecreated(Schema.created(statement, "TABLE"), old, earlier);
+    return loosens
+        ? "can remove a constraint, so this member would accept commands that the others reject; add a new table, and move the rows in commands"
+        : null;
+  }
+
+  private static boolean isRecreated(String table, List<SqlText> old, List<SqlText> earlier) {
+    return relations(old).contains(table)
+        && earlier.subList(old.size(), earlier.size()).stream()
+            .anyMatch(other -> other.has(0, "DROP", "TABLE") && other.mentions(table));
+  }
+
+  private static List<String> relations(List<SqlText> statements) {
+    return statements.stream()
+        .flatMap(other -> Stream.of(Schema.created(other, "TABLE"), Schema.created(other, "VIEW")))
+        .filter(name -> !name.isEmpty())
+        .toList();
+  }
+
+  private static boolean isTemporary(SqlText statement) {
+    int i = 1;
+    while (statement.isAny(
+        i, "OR", "REPLACE", "FORCE", "MEMORY", "CACHED", "LOCAL", "GLOBAL", "VIRTUAL")) {
+      i++;
+    }
+    int name = statement.objectAt(i + 1);
+    return statement.has(0, "CREATE")
+        && (statement.isAny(i, "TEMP", "TEMPORARY", "LINKED")
+            || (statement.has(name - 1, ".") && statement.name(name - 2).equals("TEMP")));
+  }
+
+  private static boolean isData(SqlText statement) {
+    return statement.isAny(0, "INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "WITH", "TRUNCATE");
+  }
+
+  private static boolean isCopy(SqlText statement) {
+    return !Schema.created(statement, "TABLE").isEmpty() && statement.containsAny("SELECT");
+  }
+
+  /** A generated column is computed again at a restore or a read. */
+  private static boolean isGenerated(SqlText statement, Predicate<SqlText> test) {
+    int open = statement.has(1, "TABLE") ? statement.objectAt(2) + 1 : -1;
+    List<SqlText> columns =
+        statement.has(0, "ALTER")
+            ? List.of(statement)
+            : statement.has(open, "(") ? statement.items(open) : List.of();
+    return columns.stream().anyMatch(column -> column.find("AS", "(") >= 0 && test.test(column));
+  }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a violation on this member is the same on all. Each member runs an appended step
+ * at its own start, so the local schema can be ahead of the one that the log has recorded.
+ */
+@NullMarked
+final class UnagreedSteps {
+  private final Schema local;
+  private final List<Long> agreed;
+  private final Set<String> newRelations = new HashSet<>();
+
+  UnagreedSteps(Schema local, List<Long> agreed) {
+    this.local = local;
+    this.agreed = agreed;
+  }
+
+  /** Why other members might not find this violation; null if they all do. */
+  @Nullable String doubt(Sql sql, SqlText failed, Violation violation) throws SQLException {
+    if (!local.prefix(agreed.size()).fingerprints().equals(agreed)) {
+      return "this member's %s schema steps do not begin with the %s that the group has recorded; start it with the group's schema"
+          .formatted(local.steps().size(), agreed.size());
+    }
+    SqlText subject = local.database().parse(violation.name() + "\n" + violation.detail());
+    for (int step = agreed.size(); step < local.steps().size(); step++) {
+      for (SqlText statement : local.statementsOf(step)) {
+        if (!isHarmless(sql, statement, failed, subject, violation)) {
+          return "schema step %s, which the group had not recorded at this index, could be the cause; replace this replica, or skip the command"
+              .formatted(step + 1);
+        }
+      }
+    }
+    return null;
+  }
+
+  private boolean isHarmless(
+      Sql sql, SqlText step, SqlText failed, SqlText subject, Violation violation)
+      throws SQLException {
+    String relation = Schema.created(step, "TABLE") + Schema.created(step, "VIEW");
+    if (!relation.isEmpty()) {
+      if (local.prefix(agreed.size()).statements().stream()
+          .anyMatch(
+              old -> relation.equals(Schema.created(old, "TABLE") + Schema.created(old, "VIEW")))) {
+        return !step.has(1, "OR"); // IF NOT EXISTS has changed nothing; OR REPLACE has
+      }
+      newRelations.add(relation);
+      return !failed.mentions(relation)
+          && !(violation.kind() == Violation.Kind.REFUSED_SQL && step.has(1, "VIRTUAL"))
+          && !(violation.kind() == Violation.Kind.FOREIGN_KEY && hasChildRows(sql, step));
+    }
+    if (!Schema.created(step, "INDEX").isEmpty()) {
+      int table = step.objectAt(step.find("ON") + 1);
+      boolean isInvolved = failed.mentions(step.name(table)) || subject.mentions(step.name(table));
+      if (step.has(1, "UNIQUE")) {
+        return !isInvolved;
+      }
+      // An expression in an index can fail, and an index can change the order of an UPDATE.
+      boolean hasExpression =
+          step.closing(table + 1) < step.size() - 1
+              || step.items(table + 1).stream()
+                  .anyMatch(
+                      key -> key.size() > 1 && !key.isAny(1, "ASC", "DESC", "COLLATE", "NULLS"));
+      return !(hasExpression
+              && violation.kind() != Violation.Kind.CONSTRAINT
+              && violation.kind() != Violation.Kind.FOREIGN_KEY)
+          && !violation.usedIndexes().contains(Schema.created(step, "INDEX"));
+    }
+    if (step.has(0, "ALTER", "TABLE")) {
+      int table = step.objectAt(2);
+      return newRelations.contains(step.name(table))
+          ? !step.containsAny("REFERENCES", "RENAME")
+          : isPlainColumn(step, table, failed, subject);
+    }
+    if (!Schema.created(step, "TRIGGER").isEmpty()) {
+      return newRelations.contains(step.name(step.objectAt(step.find("ON") + 1)));
+    }
+    return step.has(0, "COMMENT")
+        || (step.has(0, "INSERT") && newRelations.contains(step.writtenTable()));
+  }
+
+  /** The rows of a new table can keep a row of an old one from being deleted. */
+  private static boolean hasChildRows(Sql sql, SqlText step) throws SQLException {
+    if (!step.containsAny("REFERENCES")) {
+      return false;
+    }
+    int from = step.find("TABLE") + 1;
+    int last = step.objectAt(from);
+    String name = step.slice(step.has(last - 1, ".") ? last - 2 : last, last + 1).toString();
+    return !sql.strings("SELECT 'row' FROM " + name + " LIMIT 1").isEmpty();
+  }
+
+  private boolean isPlainColumn(SqlText step, int table, SqlText failed, SqlText subject) {
+    int at = step.objectAt(step.has(table + 2, "COLUMN") ? table + 3 : table + 2);
+    String column = step.name(at);
+    SqlText definition = step.slice(at, step.size());
+    int value = definition.find("DEFAULT");
+    boolean hasDomain =
+        local.statements().stream()
+            .map(other -> Schema.created(other, "DOMAIN") + Schema.created(other, "TYPE"))
+            .anyMatch(domain -> !domain.isEmpty() && definition.mentions(domain));
+    return step.has(table + 1, "ADD")
+        && !column.isEmpty()
+        && !hasDomain
+        && !definition.containsAny(
+            "CONSTRAINT",
+            "UNIQUE",
+            "PRIMARY",
+            "CHECK",
+            "REFERENCES",
+            "AS",
+            "GENERATED",
+            "UPDATE",
+            "SELECT")
+        && (value < 0
+            ? definition.find("NOT", "NULL") < 0
+            : isConstant(definition.slice(value + 1, definition.size())))
+        && !(failed.mentions(step.name(table)) && failed.mentions(column))
+        && !(subject.mentions(column)
+            && (subject.mentions(step.name(table)) || failed.mentions(step.name(table))));
+  }
+
+  private boolean isConstant(SqlText value) {
+    for (int i = 0; i < value.size(); i++) {
+      if (!value.call(i).isEmpty()) {
+        return false;
+      }
+    }
+    return !local.database().usesClock(value) && local.database().localInput(value) == null;
+  }
+}
