@@ -133,13 +133,12 @@ record Cluster(
   }
 
   /**
-   * The feature level that shards are raised to: the newest, once the catalog has committed it;
-   * else 0.
+   * The feature level that shards are raised to: the catalog's, once it is committed; else 0. A
+   * higher one would end a rollback that the operator has kept.
    */
   int wantedLevel() {
     Status status = node.status();
-    int newest = RaftHost.supportedFeatureLevel();
-    return status.membership().featureLevel() == newest && isCommitted(status) ? newest : 0;
+    return isCommitted(status) ? status.membership().featureLevel() : 0;
   }
 
   static boolean isCommitted(Status status) {

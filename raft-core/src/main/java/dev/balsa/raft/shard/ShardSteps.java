@@ -50,8 +50,9 @@ final class ShardSteps {
             || shard.version() < cluster.node().applicationVersion())) {
       return serve(status);
     }
-    if (leads && !shard.isMoving() && status.membership().featureLevel() < cluster.wantedLevel()) {
-      return node.raiseFeatureLevel();
+    int wantedLevel = cluster.wantedLevel();
+    if (leads && !shard.isMoving() && status.membership().featureLevel() < wantedLevel) {
+      return node.raiseFeatureLevelTo(wantedLevel);
     }
     if (shard.phase() == Phase.JOINING) {
       return isTarget
@@ -103,7 +104,7 @@ final class ShardSteps {
       return null;
     }
     return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
-        ? node.raiseFeatureLevel()
+        ? node.raiseFeatureLevelTo(MachineControl.FEATURE_LEVEL)
         : node.propose(machine.machineControl().orElseThrow().versionEntry(version));
   }
 

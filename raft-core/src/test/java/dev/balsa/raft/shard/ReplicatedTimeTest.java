@@ -5,11 +5,14 @@ import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -146,8 +149,40 @@ class ReplicatedTimeTest {
 
     hosts.featureLevel = 2;
     LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, 1));
-    hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevel());
+    hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevelTo(2));
     hosts.run(3_000);
     assertTrueTime(1);
+  }
+
+  /** A higher level would end the rollback to the release that supports level 2. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void shardsFollowTheCatalogToItsLevelAndNoFurther(int version) {
+    hosts.featureLevel = 1;
+    hosts.begin();
+    hosts.featureLevel = RaftHost.supportedFeatureLevel();
+    LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, version));
+    var ofShard = hosts.node(1).status().membership().founding();
+    // The shard has no quorum, so it finds both raises at once.
+    hosts.network.intercept(
+        (message, delivery) -> {
+          if (!message.route().founding().equals(ofShard)) {
+            delivery.run();
+          }
+        });
+    RaftNode<?> catalog = hosts.on(hosts.on(1).catalog().status().leader()).catalog();
+    hosts.await(catalog.raiseFeatureLevelTo(2));
+    CompletableFuture<Void> raised = hosts.on(1).raiseVersion(version);
+    hosts.run(3_000);
+    hosts.network.intercept((message, delivery) -> delivery.run());
+    hosts.await(raised);
+    hosts.run(10_000);
+    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(2);
+    assertThat(hosts.node(1).applicationVersion()).isEqualTo(version);
+
+    hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevel());
+    hosts.run(3_000);
+    assertThat(hosts.node(1).status().membership().featureLevel())
+        .isEqualTo(RaftHost.supportedFeatureLevel());
   }
 }
