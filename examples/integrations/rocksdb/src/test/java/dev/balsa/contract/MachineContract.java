@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.contract;
 
+import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.StateCheck.Verdict;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -152,6 +154,38 @@ public abstract class MachineContract<
         assertThat(target.machineControl().orElseThrow().deadlineMillis())
             .isEqualTo(source.machineControl().orElseThrow().deadlineMillis());
       }
+    }
+  }
+
+  @Test
+  void aStateCheckIsSilentThroughARestartAndAnInstallAndFindsAnEdit() throws Exception {
+    try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {
+      RaftNode<Applied<Long>> leader = cluster.node(1);
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, leader);
+      cluster.await(client.proposeOnce("a", ALICE));
+      cluster.stop(2);
+      cluster.await(client.proposeOnce("b", new Visit("bob", Duration.ofDays(1))));
+      assertThat(cluster.await(leader.checkState()).verdict()).isEqualTo(Verdict.INCOMPLETE);
+      long compacted = cluster.await(leader.takeSnapshot());
+      cluster.runUntil(() -> leader.status().firstIndex() > compacted);
+      cluster.start(2, machine());
+      cluster.runUntil(() -> cluster.node(2).metrics().snapshotsInstalled.value() > 0);
+      cluster.stop(3);
+      cluster.start(3, machine());
+      assertThat(cluster.await(leader.checkState()).verdict()).isEqualTo(Verdict.EQUAL);
+
+      cluster.stop(3);
+      try (M editor = machine()) {
+        MemberId member = new MemberId(3, 300);
+        long index = editor.open(new Context(TestCluster.CLUSTER, 1, member, cluster.data(3)));
+        apply(editor, ALICE);
+        commit(editor, index);
+        assertThat(editor.flush()).isCompletedWithValue(index);
+      }
+      cluster.start(3, machine());
+      assertThat(cluster.await(leader.checkState()).toString())
+          .contains("DIVERGED", "member 3 ODD (the state differs)");
+      assertThat(leader.oddMembers()).containsExactly(3L);
     }
   }
 
