@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.contract;
 
+import dev.balsa.raft.simulator.Replica;
+import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.StateCheck;
+import java.util.ArrayList;
+import java.util.List;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.StateCheck.Verdict;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -220,9 +225,10 @@ public abstract class MachineContract<
     int least = Integer.getInteger("seeds", 1);
     SimulationReport report = SimulationReport.NONE;
     long visits = 0;
-    for (int seed = 0; seed < least || !hasCoverage(report); seed++) {
+    long equalChecks = 0;
+    for (int seed = 0; seed < least || !hasCoverage(report) || equalChecks == 0; seed++) {
       assertThat(seed)
-          .as("too few calls, crashes or installs in %s", report)
+          .as("too few calls, crashes, installs or state checks in %s", report)
           .isLessThan(least + 20);
       VisitService service = new VisitService();
       SeedResult result =
@@ -235,10 +241,14 @@ public abstract class MachineContract<
               .run(seed);
       assertThat(result.violation()).as("seed %s", seed).isNull();
       assertThat(service.visits).as("visits in seed %s", seed).isPositive();
+      assertThat(service.checks)
+          .as("state checks in seed %s", seed)
+          .allMatch(check -> check.verdict() == Verdict.EQUAL || check.verdict() == Verdict.INCOMPLETE);
+      equalChecks += service.checks.stream().filter(check -> check.verdict() == Verdict.EQUAL).count();
       visits += service.visits;
       report = report.plus(result);
     }
-    System.out.println(visits + " visits in " + report);
+    System.out.println(visits + " visits and " + equalChecks + " complete state checks in " + report);
     assertThat(visits).isGreaterThan(duration.toSeconds() * report.seeds());
     assertThat(report.reads()).isGreaterThan(10 * report.seeds());
     assertThat(report.undecided()).isZero();
@@ -254,6 +264,22 @@ public abstract class MachineContract<
   private final class VisitService implements Service<M, Applied<Long>, Boolean, Long> {
     /** The highest count that a client got. The report also counts retries and other groups. */
     long visits;
+
+    final List<StateCheck> checks = new ArrayList<>();
+
+    @Override
+    public NodeListener onStart(Replica<M, Applied<Long>> replica) {
+      checkRepeatedly(replica.node());
+      return NodeListener.NONE;
+    }
+
+    /** Ends when the node stops, which refuses the delay. */
+    private void checkRepeatedly(RaftNode<?> node) {
+      var unused =
+          node.after(Duration.ofSeconds(4))
+              .thenCompose(due -> node.checkState().thenAccept(checks::add).exceptionally(e -> null))
+              .thenRun(() -> checkRepeatedly(node));
+    }
 
     private Long observe(Long count) {
       visits = Math.max(visits, count);

@@ -134,6 +134,28 @@ class DurableServiceTest {
                         writePending();
                       }
                     }))
+        .hasMessageContaining("it has no rows at index");
+  }
+
+  @Test
+  void anInstallationThatKeepsTheOldSessionsIsFound() {
+    assertThat(
+            failure(
+                () ->
+                    new DurableLedger() {
+                      @Override
+                      protected void installDatabase(Path directory, long index)
+                          throws IOException {
+                        List<byte[][]> old = new ArrayList<>();
+                        readSessionRows((key, value) -> old.add(new byte[][] {key, value}));
+                        super.installDatabase(directory, index);
+                        if (!old.isEmpty()) {
+                          readSessionRows((key, value) -> deleteSessionRow(key));
+                          old.forEach(row -> putSessionRow(row[0], row[1]));
+                          writePending();
+                        }
+                      }
+                    }))
         .hasMessageContaining("installed a checkpoint of index")
         .hasMessageContaining(": session/");
   }
