@@ -17,8 +17,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | cluster | cold-start | memory | failover | restart",
+        "core | wal | library | groups | state | check | cluster | cold-start | memory | failover | restart",
     subcommands = {
+      CheckCommand.class,
       ClusterCommand.class,
       ColdStartCommand.class,
       CoreCommand.class,
@@ -67,7 +68,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: core, wal, library, groups, state, cluster, cold-start, memory,"
+        "say what to measure: core, wal, library, groups, state, check, cluster, cold-start, memory,"
             + " failover or restart");
   }
 

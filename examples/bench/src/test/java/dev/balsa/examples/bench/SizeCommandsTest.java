@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -69,7 +70,19 @@ class SizeCommandsTest {
   }
 
   @Test
+  void checkFindsTheReplicasEqualWhileClientsWrite() {
+    int status = run("check", "--dir=" + directory, "--megabytes=2", "--runs=1", "--json");
+    assertThat(status).as(err.toString()).isZero();
+    for (String database : List.of("sqlite", "rocksdb")) {
+      assertThat(after(database + ": hashed, MB\",\"size\":2,\"value\":")).isGreaterThan(2);
+      assertThat(after(database + ": writes/s with a check\",\"size\":2,\"value\":")).isPositive();
+    }
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void refusesWhatItCannotMeasure() {
+    assertThat(run("check", "--databases=h2")).isEqualTo(2);
     assertThat(run("groups", "--groups=10,1")).isEqualTo(2);
     assertThat(run("state", "--megabytes=5,5")).isEqualTo(2);
     assertThat(err.toString())
