@@ -50,7 +50,8 @@ public record StateCheck(long index, List<Replica> replicas) {
    *
    * @param member its id
    * @param outcome how it compared
-   * @param stateHash in hexadecimal; empty without a result, or if the machine is not {@code Checked}
+   * @param stateHash in hexadecimal; empty without a result, or if the machine is not {@code
+   *     Checked}
    * @param sessionsHash in hexadecimal; empty without a result
    * @param bytes how many bytes of state it hashed
    * @param detail what differs, or why it was not compared; one line for people, and may be empty

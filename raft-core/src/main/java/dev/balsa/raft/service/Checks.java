@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class Checks implements CheckControl {
   private static final byte[] ROW = {SessionRows.FINDINGS};
 
-  /** Raise it when a ready-made machine's canonical form changes, or upgrades would raise alarms. */
+  /**
+   * Raise it when a ready-made machine's canonical form changes, or upgrades would raise alarms.
+   */
   private static final int FORMAT = 1;
 
   /** Receives corruption that a view has met. */

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.Callable;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A {@link DurableStateMachine} with typed commands and client sessions.
@@ -154,7 +154,9 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
     }
   }
 
-  /** Opens or replaces the database by {@code change}, which returns its index, and reads the rows. */
+  /**
+   * Opens or replaces the database by {@code change}, which returns its index, and reads the rows.
+   */
   private long load(Callable<Long> change) throws IOException {
     try {
       long index = replace(change);

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import java.util.HexFormat;
-import java.util.concurrent.Callable;
-import dev.balsa.raft.spi.CheckControl;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.node.Agent;
@@ -20,6 +17,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Outcome;
 import dev.balsa.raft.node.StateCheck.Verdict;
+import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,9 +25,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
@@ -126,19 +126,23 @@ class StateCheckTest {
 
   private long gauge(long id, String name) {
     Map<String, LongSupplier> gauges = new HashMap<>();
-    group.nodes.get(id).metrics().visit(
-        new MetricVisitor() {
-          @Override
-          public void counter(Metric metric, LongSupplier value) {}
+    group
+        .nodes
+        .get(id)
+        .metrics()
+        .visit(
+            new MetricVisitor() {
+              @Override
+              public void counter(Metric metric, LongSupplier value) {}
 
-          @Override
-          public void gauge(Metric metric, LongSupplier value) {
-            gauges.put(metric.name(), value);
-          }
+              @Override
+              public void gauge(Metric metric, LongSupplier value) {
+                gauges.put(metric.name(), value);
+              }
 
-          @Override
-          public void histogram(Metric metric, HostMetrics.Histogram values) {}
-        });
+              @Override
+              public void histogram(Metric metric, HostMetrics.Histogram values) {}
+            });
     return gauges.get(name).getAsLong();
   }
 
@@ -365,7 +369,11 @@ class StateCheckTest {
     byte[] found = checks.findingsEntry(new CheckControl.Findings(1, 2, List.of(3L), List.of()));
     assertThat(HexFormat.of().formatHex(found))
         .isEqualTo(
-            "010d01" + "0000000000000001" + "0000000000000002" + "000000010000000000000003" + "00000000");
+            "010d01"
+                + "0000000000000001"
+                + "0000000000000002"
+                + "000000010000000000000003"
+                + "00000000");
   }
 
   @Test
@@ -391,7 +399,8 @@ class StateCheckTest {
 
   @Test
   void aSleepingGroupWakesOnlyForItsOneCheckPerPeriod() {
-    start(options -> options.stateCheckInterval(Duration.ofMinutes(15)).tick(Duration.ofSeconds(1)));
+    start(
+        options -> options.stateCheckInterval(Duration.ofMinutes(15)).tick(Duration.ofSeconds(1)));
     Members members = Members.none().and(1, "m1", "").and(2, "m2", "").and(3, "m3", "");
     for (long id : Group.IDS) {
       // A host's only group never sleeps.

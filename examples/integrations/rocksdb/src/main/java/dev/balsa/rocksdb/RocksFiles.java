@@ -70,10 +70,12 @@ final class RocksFiles {
         db.getLiveFilesMetaData()
             .forEach(file -> unlisted.remove(file.fileName().replaceFirst(".*[/\\\\]", "")));
         boolean listsAll =
-            unlisted.isEmpty() || RocksDB.listColumnFamilies(options, directory.toString()).size() > 1;
+            unlisted.isEmpty()
+                || RocksDB.listColumnFamilies(options, directory.toString()).size() > 1;
         if (!listsAll || db.get(requiredKey) == null) {
           throw new CorruptDataException(
-              "the manifest in " + directory + " is incomplete; it omits the files " + unlisted, null);
+              "the manifest in " + directory + " is incomplete; it omits the files " + unlisted,
+              null);
         }
       }
     } catch (RocksDBException e) {

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
-import dev.balsa.raft.spi.CorruptDataException;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.util.concurrent.Callable;
-import dev.balsa.raft.spi.TransientStorageException;
-import dev.balsa.raft.service.Checked;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
 import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -23,6 +20,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
@@ -36,6 +34,8 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.WriteBatchWithIndex;
 import org.rocksdb.WriteOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A typed state machine that keeps its state in RocksDB. A subclass implements {@code apply} with
@@ -43,8 +43,8 @@ import org.rocksdb.WriteOptions;
  * {@link Versioned}.
  *
  * <p>Each batch is one atomic write, which includes the applied index and the sessions. Those are
- * kept apart from the keys of the subclass. A command that throws {@code RejectedException.of} leaves
- * none of its writes. A storage error fails the batch, even if {@code apply} catches it.
+ * kept apart from the keys of the subclass. A command that throws {@code RejectedException.of}
+ * leaves none of its writes. A storage error fails the batch, even if {@code apply} catches it.
  *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *
@@ -463,7 +463,8 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     } else {
       context.reportFailure(classified);
     }
-    return new IllegalStateException("cannot read " + directory + ": " + e.getMessage(), classified);
+    return new IllegalStateException(
+        "cannot read " + directory + ": " + e.getMessage(), classified);
   }
 
   /** The lowest key above all that have the prefix, whose first byte is not 0xff. */

@@ -34,7 +34,8 @@ import org.rocksdb.WALRecoveryMode;
 @NullMarked
 final class SafeOptions extends Options {
   private static final String ORDER = "scans and sessions need unsigned byte order";
-  private static final String OUTSIDE = "installs replace only the files in the machine's directory";
+  private static final String OUTSIDE =
+      "installs replace only the files in the machine's directory";
   private static final String FILTER = "it changes data at another time on each replica";
 
   /** The options that were left out, each with the reason. */

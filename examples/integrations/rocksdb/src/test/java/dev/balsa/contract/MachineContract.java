@@ -1,13 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.contract;
 
-import dev.balsa.raft.simulator.Replica;
-import dev.balsa.raft.node.NodeListener;
-import dev.balsa.raft.node.StateCheck;
-import java.util.ArrayList;
-import java.util.List;
-import dev.balsa.raft.node.TestCluster;
-import dev.balsa.raft.node.StateCheck.Verdict;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,8 +10,12 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
+import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.StateCheck.Verdict;
+import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedDurableStateMachine;
@@ -26,6 +23,7 @@ import dev.balsa.raft.simulator.Call;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.Replica;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.Simulation;
@@ -39,6 +37,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -243,12 +243,15 @@ public abstract class MachineContract<
       assertThat(service.visits).as("visits in seed %s", seed).isPositive();
       assertThat(service.checks)
           .as("state checks in seed %s", seed)
-          .allMatch(check -> check.verdict() == Verdict.EQUAL || check.verdict() == Verdict.INCOMPLETE);
-      equalChecks += service.checks.stream().filter(check -> check.verdict() == Verdict.EQUAL).count();
+          .allMatch(
+              check -> check.verdict() == Verdict.EQUAL || check.verdict() == Verdict.INCOMPLETE);
+      equalChecks +=
+          service.checks.stream().filter(check -> check.verdict() == Verdict.EQUAL).count();
       visits += service.visits;
       report = report.plus(result);
     }
-    System.out.println(visits + " visits and " + equalChecks + " complete state checks in " + report);
+    System.out.println(
+        visits + " visits and " + equalChecks + " complete state checks in " + report);
     assertThat(visits).isGreaterThan(duration.toSeconds() * report.seeds());
     assertThat(report.reads()).isGreaterThan(10 * report.seeds());
     assertThat(report.undecided()).isZero();
@@ -277,7 +280,8 @@ public abstract class MachineContract<
     private void checkRepeatedly(RaftNode<?> node) {
       var unused =
           node.after(Duration.ofSeconds(4))
-              .thenCompose(due -> node.checkState().thenAccept(checks::add).exceptionally(e -> null))
+              .thenCompose(
+                  due -> node.checkState().thenAccept(checks::add).exceptionally(e -> null))
               .thenRun(() -> checkRepeatedly(node));
     }
 

@@ -125,7 +125,8 @@ class RocksFaultsTest {
       assertThatThrownBy(() -> ScriptMachine.bytesOf(machine.canonicalState()))
           .isInstanceOf(CorruptDataException.class);
       for (String script : List.of("put,c,1;try,a", "put,c,1;try,a;reject")) {
-        assertThatThrownBy(() -> machine.applyAll(List.of(ScriptMachine.SETTINGS, keyed("c", script))))
+        assertThatThrownBy(
+                () -> machine.applyAll(List.of(ScriptMachine.SETTINGS, keyed("c", script))))
             .matches(e -> causes(e).anyMatch(CorruptDataException.class::isInstance));
         assertThatThrownBy(() -> machine.commit(3)).hasCauseInstanceOf(CorruptDataException.class);
         assertThat(machine.reopenAfterFailure()).isEqualTo(1);

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -40,20 +41,42 @@ class RocksReplicasTest {
     return List.of(
         o -> {},
         o -> o.useCappedPrefixExtractor(8).setTableFormatConfig(bloom()),
-        o -> o.useFixedLengthPrefixExtractor(3).setMemtablePrefixBloomSizeRatio(0.1).setTableFormatConfig(bloom().setWholeKeyFiltering(false)),
-        o -> o.useFixedLengthPrefixExtractor(4).setTableFormatConfig(bloom().setIndexType(IndexType.kHashSearch)),
-        o -> serial(o).useFixedLengthPrefixExtractor(4).setMemTableConfig(new HashSkipListMemTableConfig()),
-        o -> serial(o).useCappedPrefixExtractor(2).setMemTableConfig(new HashLinkedListMemTableConfig()),
+        o ->
+            o.useFixedLengthPrefixExtractor(3)
+                .setMemtablePrefixBloomSizeRatio(0.1)
+                .setTableFormatConfig(bloom().setWholeKeyFiltering(false)),
+        o ->
+            o.useFixedLengthPrefixExtractor(4)
+                .setTableFormatConfig(bloom().setIndexType(IndexType.kHashSearch)),
+        o ->
+            serial(o)
+                .useFixedLengthPrefixExtractor(4)
+                .setMemTableConfig(new HashSkipListMemTableConfig()),
+        o ->
+            serial(o)
+                .useCappedPrefixExtractor(2)
+                .setMemTableConfig(new HashLinkedListMemTableConfig()),
         o -> serial(o).setMemTableConfig(new VectorMemTableConfig()),
         o -> serial(o).setInplaceUpdateSupport(true).setParanoidChecks(false),
         o -> o.setComparator(BuiltinComparator.REVERSE_BYTEWISE_COMPARATOR),
-        o -> o.useCappedPrefixExtractor(2).setTableFormatConfig(new PlainTableConfig()).setAllowMmapWrites(true),
-        o -> o.setCompactionFilter(new RemoveEmptyValueCompactionFilter()).setLevel0FileNumCompactionTrigger(1),
+        o ->
+            o.useCappedPrefixExtractor(2)
+                .setTableFormatConfig(new PlainTableConfig())
+                .setAllowMmapWrites(true),
+        o ->
+            o.setCompactionFilter(new RemoveEmptyValueCompactionFilter())
+                .setLevel0FileNumCompactionTrigger(1),
         o -> o.setCompactionStyle(CompactionStyle.FIFO).setMaxTableFilesSizeFIFO(1),
-        o -> o.setCompactionStyle(CompactionStyle.UNIVERSAL).setTtl(1).setMergeOperatorName("stringappend"),
+        o ->
+            o.setCompactionStyle(CompactionStyle.UNIVERSAL)
+                .setTtl(1)
+                .setMergeOperatorName("stringappend"),
         o -> o.setEnableBlobFiles(true).setMinBlobSize(0).optimizeForPointLookup(1),
         o -> o.setManualWalFlush(true).setWalTtlSeconds(3600).setRecycleLogFileNum(2),
-        o -> o.setWalDir(root.resolve("wal").toString()).setErrorIfExists(true).setUnorderedWrite(true));
+        o ->
+            o.setWalDir(root.resolve("wal").toString())
+                .setErrorIfExists(true)
+                .setUnorderedWrite(true));
   }
 
   private static BlockBasedTableConfig bloom() {
@@ -71,7 +94,8 @@ class RocksReplicasTest {
       Model model = new Model(random);
       ScriptMachine previous = null;
       for (Consumer<Options> tuning : tunings()) {
-        ScriptMachine replica = replay(model, tuning, random, "seed " + seed + " directory " + directories);
+        ScriptMachine replica =
+            replay(model, tuning, random, "seed " + seed + " directory " + directories);
         if (previous != null) {
           assertThat(replica.describeState()).isEqualTo(previous.describeState());
           assertThat(ScriptMachine.bytesOf(replica.canonicalState()))
@@ -96,7 +120,9 @@ class RocksReplicasTest {
         int to = Math.min(end, from + 1 + random.nextInt(maxBatch));
         List<Applied<String>> results = replica.applyAll(model.log.subList(from, to));
         for (int at = Math.max(1, from); at < to; at++) {
-          assertThat(outcome(results.get(at - from))).as("%s entry %s", name, at).isEqualTo(model.outcomes.get(at));
+          assertThat(outcome(results.get(at - from)))
+              .as("%s entry %s", name, at)
+              .isEqualTo(model.outcomes.get(at));
         }
       }
       if (part == 2) {
@@ -176,9 +202,11 @@ class RocksReplicasTest {
       log.add(ScriptMachine.keyed("key " + log.size(), String.join(";", steps)));
     }
 
-    private String step(TreeMap<String, String> data, List<String> read) {
+    private String step(SortedMap<String, String> data, List<String> read) {
       // Empty, shorter and longer than the prefixes, and like the library's own keys.
-      String key = "sssssssssss".substring(0, random.nextInt(3) * 4) + Integer.toString(random.nextInt(9), 3).substring(random.nextInt(2));
+      String key =
+          "sssssssssss".substring(0, random.nextInt(3) * 4)
+              + Integer.toString(random.nextInt(9), 3).substring(random.nextInt(2));
       switch (random.nextInt(6)) {
         case 0 -> {
           data.remove(key);

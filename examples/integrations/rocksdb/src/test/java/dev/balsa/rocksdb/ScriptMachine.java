@@ -90,7 +90,9 @@ final class ScriptMachine extends RocksMachine<String, String> {
         case "scan" ->
             scan(key, SCAN_LIMIT)
                 .forEach(
-                    e -> read.add(new String(e.getKey(), UTF_8) + "=" + new String(e.getValue(), UTF_8)));
+                    e ->
+                        read.add(
+                            new String(e.getKey(), UTF_8) + "=" + new String(e.getValue(), UTF_8)));
         case "try" -> {
           try {
             get(key);

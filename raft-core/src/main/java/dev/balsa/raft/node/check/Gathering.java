@@ -66,7 +66,9 @@ final class Gathering {
     if (polls.size() > SILENT_TIMEOUTS * POLLS_PER_TIMEOUT) {
       polls.removeFirst().close();
     }
-    heard.values().removeIf(last -> !last.answer.stage().isFinal() && isOver(last.at, SILENT_TIMEOUTS, now));
+    heard
+        .values()
+        .removeIf(last -> !last.answer.stage().isFinal() && isOver(last.at, SILENT_TIMEOUTS, now));
     return members.members().stream().noneMatch(member -> isAwaited(member.id(), now));
   }
 

@@ -35,7 +35,11 @@ class ComparisonTest {
         LongStream.rangeClosed(1, hashes.length()).mapToObj(id -> Member.of(id, "m" + id)).toList();
     IdSet voting = IdSet.of(LongStream.rangeClosed(1, voters).toArray());
     IdSet learning = IdSet.of(LongStream.rangeClosed(voters + 1, hashes.length()).toArray());
-    return Comparison.of(9, new Membership(new EntryId(1, 1), all, voting, IdSet.EMPTY, learning, IdSet.EMPTY, false, 3), answers);
+    return Comparison.of(
+        9,
+        new Membership(
+            new EntryId(1, 1), all, voting, IdSet.EMPTY, learning, IdSet.EMPTY, false, 3),
+        answers);
   }
 
   @Test
