@@ -29,8 +29,16 @@ import picocli.CommandLine.ScopeType;
 @Command(
     name = "balsa-admin",
     description = "Administers a running Balsa service through its remote port.",
+    subcommands = {
+      ReplicaCommands.Check.class,
+      ReplicaCommands.Halted.class,
+      ReplicaCommands.Skip.class,
+      ReplicaCommands.Replace.class,
+      ReplicaCommands.Restart.class
+    },
     synopsisSubcommandLabel = "COMMAND",
-    footer = "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown.")
+    footer =
+        "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown, 4 replicas differ.")
 public final class AdminTool {
   @Mixin final Endpoints endpoints = new Endpoints();
   @Mixin final Terminal terminal;
@@ -40,7 +48,7 @@ public final class AdminTool {
       paramLabel = "SECONDS",
       scope = ScopeType.INHERIT,
       description =
-          "How long to wait for a call, and to retry it; 30 by default. A running move or drain has no limit.")
+          "How long to wait for a call, and to retry it; 30 by default. A running move, drain, check or replacement has no limit.")
   int timeoutSeconds = 30;
 
   @Option(
@@ -100,7 +108,7 @@ public final class AdminTool {
     return 3;
   }
 
-  private Calls connect(long group) throws InterruptedException {
+  Calls connect(long group) throws InterruptedException {
     if (timeoutSeconds < 1) {
       throw new IllegalArgumentException(
           "--timeout must be at least 1 second, but is " + timeoutSeconds);
@@ -119,7 +127,7 @@ public final class AdminTool {
     return calls;
   }
 
-  private static Target target(long group, long member) {
+  static Target target(long group, long member) {
     return Target.newBuilder().setGroup(group).setMember(member).build();
   }
 

@@ -57,6 +57,12 @@ final class Calls {
     return retry(false, number -> rpc.start(timed(host)).get());
   }
 
+  /** For a call that is safe to repeat and can take long, on a replica that runs. */
+  <T> T onRunning(long group, Rpc<T> rpc) throws InterruptedException {
+    return retry(
+        true, number -> rpc.start(endpoints.stub(survey.running(group, number).address())).get());
+  }
+
   /** For a call that is safe to repeat. */
   <T> T onAny(long avoided, Rpc<T> rpc) throws InterruptedException {
     return retry(true, number -> rpc.start(timed(survey.any(number, avoided))).get());

@@ -60,7 +60,8 @@ final class Listings {
             "learners",
             "max_lag",
             "level",
-            "version");
+            "version",
+            "strict");
     for (long id : survey.replicas.keySet()) {
       GroupReport group = survey.group(id);
       table.add(
@@ -76,7 +77,8 @@ final class Listings {
               .max(Long::compare)
               .orElse(null),
           group.getFeatureLevel(),
-          group.getApplicationVersion());
+          group.getApplicationVersion(),
+          group.getStrict());
     }
     return table;
   }
@@ -109,10 +111,20 @@ final class Listings {
             member.hasLag() ? member.getLag() : null,
             own.map(GroupReport::getApplied).orElse(null),
             own.map(GroupReport::getSnapshot).orElse(null),
-            own.map(report -> List.copyOf(report.getProblemsList())).orElse(null));
+            problems(survey, id, member.getId()));
       }
     }
     return table;
+  }
+
+  private static @Nullable List<String> problems(Survey survey, long group, long member) {
+    GroupReport own = survey.replicasOf(group).get(member);
+    Survey.Host host = survey.answered.get(member);
+    String cause = host == null ? null : host.report().getShardProblemsMap().get(group);
+    if (cause != null && (own == null || own.getHaltedIndex() == 0)) {
+      return List.of(cause);
+    }
+    return own == null ? null : List.copyOf(own.getProblemsList());
   }
 
   static Table shards(Placement placement) {

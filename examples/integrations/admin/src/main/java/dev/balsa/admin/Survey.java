@@ -187,6 +187,28 @@ final class Survey {
     return leader;
   }
 
+  /** The hosts whose replica of the group runs, in rotation. */
+  Host running(long group, int attempt) {
+    List<Long> hosts =
+        replicasOf(group).entrySet().stream()
+            .filter(each -> each.getValue().getState().equals("RUNNING"))
+            .map(Map.Entry::getKey)
+            .toList();
+    if (hosts.isEmpty()) {
+      throw new AdminException(
+          "no replica of group " + group + " runs; see 'members' and 'halted'");
+    }
+    return host(hosts.get(attempt % hosts.size()));
+  }
+
+  Host host(long id) {
+    Host host = answered.get(id);
+    if (host == null) {
+      throw new AdminException("host " + id + " is unknown or does not answer; 'hosts' lists them");
+    }
+    return host;
+  }
+
   /** The current hosts in rotation, with {@code avoided} last. */
   Host any(int attempt, long avoided) {
     List<Host> hosts =

@@ -23,7 +23,7 @@ final class Terminal {
   @Option(
       names = "--yes",
       scope = ScopeType.INHERIT,
-      description = "Do not ask before deleting, removing or raising.")
+      description = "Do not ask before deleting, removing, raising, skipping or replacing.")
   private boolean isConfirmed;
 
   private final BufferedReader in;

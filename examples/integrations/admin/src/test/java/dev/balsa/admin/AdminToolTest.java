@@ -2,10 +2,14 @@
 package dev.balsa.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonParser;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
@@ -161,6 +165,57 @@ class AdminToolTest {
     assertThat(column("raise-level --yes", "group")).hasSize(2);
     run(0, "delete 7 --yes");
     assertThat(column("shards", "shard")).isEmpty();
+  }
+
+  @Test
+  void skipsTheCommandThatHaltsAShard() throws Exception {
+    start(true);
+    run(0, "create 7 --hosts 1,2,3");
+    var client = cluster.host(1).shards.client(7);
+    client.propose(1L).get();
+    assertThatThrownBy(client.propose(Long.MAX_VALUE)::get)
+        .hasCauseInstanceOf(OutcomeUnknownException.class);
+    TestCluster.await(() -> column("halted", "member").size() == 3);
+    assertThat(column("halted", "command")).containsOnly("" + Long.MAX_VALUE);
+    assertThat(column("halted", "failure").get(0)).contains("long overflow");
+    String index = column("halted", "index").get(0);
+    assertThat(column("members --group 7", "problems"))
+        .containsOnly("[halted at index " + index + "]");
+    run(1, "check --group 7");
+    assertThat(errors).contains("no replica of group 7 runs");
+
+    run(0, "restart 7 --host 2");
+    fails(1, "restart 8 --host 2", "there is no shard 8");
+    TestCluster.await(() -> column("halted", "member").size() == 3);
+    cluster.host(3).stop();
+    fails(2, "skip " + index, "--group");
+    fails(1, "skip 1 --group 7 --yes", "is halted at index 1");
+    fails(1, "skip " + index + " --group 7", "skips " + Long.MAX_VALUE);
+    fails(1, "skip " + index + " --group 7 --yes", "does not answer");
+    run(0, "skip " + index + " --group 7 --without 3 --yes");
+    TestCluster.await(() -> column("halted", "member").isEmpty());
+    assertThat(client.proposeOnce("next", 2L).get().value()).isEqualTo(3);
+  }
+
+  @Test
+  void findsAndReplacesAReplicaThatDiffers() throws Exception {
+    cluster.isPreset = true;
+    start(false);
+    TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
+    var odd = cluster.host(2);
+    odd.node.read(() -> odd.machine.total = 6).get();
+    run(0, "transfer 2");
+    assertThat(column("groups", "strict")).containsExactly("true");
+
+    assertThat(run(4, "check")).containsPattern("2 +ODD").containsPattern("3 +EQUAL");
+    TestCluster.await(() -> column("members", "problems").get(1).contains("differs"));
+    fails(1, "replace 3 --yes", "--from-odd-leader");
+    fails(1, "replace 2", "not confirmed");
+    fails(1, "replace 9 --yes", "host 9 is unknown");
+    run(0, "replace 2 --yes");
+    assertThat(odd.node.read(() -> odd.machine.total).get()).isEqualTo(5);
+    assertThat(column("check", "outcome")).containsExactly("EQUAL", "EQUAL", "EQUAL");
+    TestCluster.await(() -> odd.node.oddMembers().isEmpty());
   }
 
   @Test

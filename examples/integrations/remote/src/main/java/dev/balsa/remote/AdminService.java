@@ -9,11 +9,14 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.proto.AddRequest;
 import dev.balsa.remote.proto.AdminGrpc;
+import dev.balsa.remote.proto.CheckReport;
 import dev.balsa.remote.proto.CreateRequest;
 import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.HaltReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.SkipRequest;
 import dev.balsa.remote.proto.SnapshotReport;
 import dev.balsa.remote.proto.Target;
 import dev.balsa.remote.proto.VersionRequest;
@@ -74,6 +77,78 @@ final class AdminService extends AdminGrpc.AdminImplBase {
               .takeSnapshot()
               .thenApply(index -> SnapshotReport.newBuilder().setIndex(index).build());
         });
+  }
+
+  @Override
+  public void getHalted(Target in, StreamObserver<HaltReport> out) {
+    // Not INSPECT, because the command is a client's data.
+    serve(
+        Action.ADMINISTER,
+        in.getGroup(),
+        out,
+        () ->
+            CompletableFuture.completedFuture(
+                node(in).haltedEntry().map(Reports::halt).orElse(HaltReport.getDefaultInstance())));
+  }
+
+  @Override
+  public void skip(SkipRequest in, StreamObserver<Empty> out) {
+    change(
+        "Skip",
+        in,
+        in.getGroup(),
+        out,
+        () -> groups.node(in.getGroup()).skipEntry(in.getIndex(), Set.copyOf(in.getWithoutList())));
+  }
+
+  @Override
+  public void check(Target in, StreamObserver<CheckReport> out) {
+    serve(
+        Action.ADMINISTER,
+        in.getGroup(),
+        out,
+        () -> {
+          log("Check", in);
+          return node(in).checkState().thenApply(Reports::check);
+        });
+  }
+
+  @Override
+  public void replaceState(Target in, StreamObserver<Empty> out) {
+    change(
+        "ReplaceState",
+        in,
+        in.getGroup(),
+        out,
+        () -> {
+          requireThisHost(in);
+          boolean isShard =
+              groups.shards() != null && in.getGroup() > 0 && in.getGroup() < Shards.CATALOG_GROUP;
+          return isShard ? shards().replaceReplica(in.getGroup()) : node(in).replaceState();
+        });
+  }
+
+  @Override
+  public void restartReplica(Target in, StreamObserver<Empty> out) {
+    change(
+        "RestartReplica",
+        in,
+        in.getGroup(),
+        out,
+        () -> {
+          requireThisHost(in);
+          return shards().restartReplica(in.getGroup());
+        });
+  }
+
+  /** Behind a load balancer the call can reach any host, and would replace a good replica. */
+  private void requireThisHost(Target target) {
+    long self = groups.main().self().id();
+    if (target.getMember() != self) {
+      throw new IllegalArgumentException(
+          "the call names member %s, but has reached host %s; use that member's own address"
+              .formatted(target.getMember(), self));
+    }
   }
 
   @Override

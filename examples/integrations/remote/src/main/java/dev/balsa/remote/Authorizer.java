@@ -26,7 +26,10 @@ public interface Authorizer {
     QUERY,
     /** List hosts, groups, members and repairs. */
     INSPECT,
-    /** Change membership, leadership, placement or versions, or take a snapshot. */
+    /**
+     * Change membership, leadership, placement or versions; take a snapshot; check, replace or
+     * restart a replica; see or skip a halted command.
+     */
     ADMINISTER
   }
 

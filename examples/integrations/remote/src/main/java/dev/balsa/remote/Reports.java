@@ -3,13 +3,19 @@ package dev.balsa.remote;
 
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.shard.HostInfo;
 import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.remote.proto.CheckReport;
 import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.HaltReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Placement;
@@ -61,6 +67,17 @@ final class Reports {
             .addAllHosts(members(status))
             .setHostsIndex(status.membership().id().index());
     nodes.forEach(node -> report.addGroups(group(node)));
+    Shards<?, ?, ?> shards = groups.shards();
+    if (shards != null) {
+      shards
+          .localProblems()
+          .forEach(
+              (shard, problem) -> {
+                if (group == 0 || shard == group) {
+                  report.putShardProblems(shard, Failures.oneLine(problem));
+                }
+              });
+    }
     for (RepairStatus repair : host == null ? main.repairs() : host.repairs()) {
       if (group == 0 || repair.group() == group || repair.group() == RepairStatus.ALL_GROUPS) {
         report.addRepairs(
@@ -76,11 +93,19 @@ final class Reports {
 
   private static GroupReport group(RaftNode<?> node) {
     Status status = node.status();
+    long self = node.self().id();
+    long halted = node.haltedEntry().map(HaltedEntry::index).orElse(0L);
     List<String> problems =
         Stream.of(
                 status.storageFull() ? "disk full" : "",
                 status.diskStalled() ? "disk stalled" : "",
                 status.snapshotFailures() > 0 ? "snapshots fail" : "",
+                halted > 0 ? "halted at index " + halted : "",
+                node.isReopening() ? "reopening its database" : "",
+                node.isCorrupt() ? "database corrupt" : "",
+                node.isRestoring() ? "waiting for a peer's state" : "",
+                node.oddMembers().contains(self) ? "state differs from the majority" : "",
+                node.undecidedMembers().contains(self) ? "state differs from a peer's" : "",
                 status.foundingConflict())
             .filter(problem -> !problem.isEmpty())
             .toList();
@@ -96,6 +121,10 @@ final class Reports {
         .setApplicationVersion(node.applicationVersion())
         .addAllMembers(members(status))
         .addAllProblems(problems)
+        .setStrict(GroupSettings.of(node).isStrict())
+        .setHaltedIndex(halted)
+        .setOdd(node.oddMembers().contains(self))
+        .setRestoring(node.isRestoring())
         .build();
   }
 
@@ -120,6 +149,30 @@ final class Reports {
       reports.add(report.build());
     }
     return reports;
+  }
+
+  static HaltReport halt(HaltedEntry entry) {
+    return HaltReport.newBuilder()
+        .setIndex(entry.index())
+        .setCommand(entry.command())
+        .setFailure(entry.failure())
+        .setPromised(entry.isPromised())
+        .build();
+  }
+
+  static CheckReport check(StateCheck check) {
+    CheckReport.Builder report =
+        CheckReport.newBuilder().setIndex(check.index()).setVerdict(check.verdict().name());
+    for (StateCheck.Replica replica : check.replicas()) {
+      report
+          .addReplicasBuilder()
+          .setMember(replica.member())
+          .setOutcome(replica.outcome().name())
+          .setStateHash(replica.stateHash())
+          .setSessionsHash(replica.sessionsHash())
+          .setDetail(replica.detail());
+    }
+    return report.build();
   }
 
   static Placement placement(List<ShardInfo> shards, List<HostInfo> hosts) {

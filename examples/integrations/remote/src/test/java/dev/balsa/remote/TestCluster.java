@@ -6,6 +6,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedStateMachine;
@@ -26,7 +27,8 @@ public final class TestCluster implements AutoCloseable {
   public static final Protocol<Long, Long, String, Long> PROTOCOL =
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.STRING, Codec.LONG);
 
-  public static final class Total extends TypedStateMachine<Long, Long, Long> implements Versioned {
+  public static final class Total extends TypedStateMachine<Long, Long, Long>
+      implements Versioned, Checked {
     public volatile long total;
     volatile Runnable onApply = () -> {};
 
@@ -40,7 +42,7 @@ public final class TestCluster implements AutoCloseable {
         onApply.run();
         throw RejectedException.of("too-small", "the amount is too small");
       }
-      long sum = total + amount;
+      long sum = Math.addExact(total, amount);
       total = sum;
       onApply.run();
       return sum;
@@ -57,6 +59,12 @@ public final class TestCluster implements AutoCloseable {
     @Override
     protected Long state() {
       return total;
+    }
+
+    @Override
+    public Snapshot canonicalState() {
+      byte[] state = Codec.LONG.encode(total);
+      return out -> out.write(state);
     }
 
     @Override
@@ -124,7 +132,7 @@ public final class TestCluster implements AutoCloseable {
               main.status().leader() != 0
                   && main.status().membership().isBound()
                   && new LocalGroups(main, null, null).foundingId() != 0
-                  && main.status().membership().featureLevel() >= 2);
+                  && main.status().membership().featureLevel() == RaftHost.supportedFeatureLevel());
     }
     return this;
   }
