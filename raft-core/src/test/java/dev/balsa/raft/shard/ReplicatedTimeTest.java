@@ -147,7 +147,7 @@ class ReplicatedTimeTest {
     assertThat(hosts.failureOf(hosts.on(1).raiseVersion(2)))
         .hasMessageContaining("feature level 2");
 
-    hosts.featureLevel = 2;
+    hosts.featureLevel = RaftHost.supportedFeatureLevel();
     LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, 1));
     hosts.await(hosts.on(hosts.on(1).catalog().status().leader()).catalog().raiseFeatureLevelTo(2));
     hosts.run(3_000);
