@@ -226,6 +226,11 @@ final class Statements implements AutoCloseable {
       statement =
           new Parsed(
               text, text.writeAt() >= 0, database.usesClock(text), database.localInput(text));
+      if (!group.settings().isStrict()
+          && (text.find("LAST_INSERT_ROWID", "(") >= 0 || text.find("CHANGES", "(") >= 0)) {
+        warnOnce(
+            "last_insert_rowid() and changes() can show an earlier command's values, which a restart resets");
+      }
       if (parsed.size() >= MAX_CACHED) {
         parsed.clear();
       }
