@@ -179,6 +179,8 @@ public abstract class MachineContract<
       cluster.start(3, machine());
       assertThat(cluster.await(leader.checkState()).verdict()).isEqualTo(Verdict.EQUAL);
 
+      // Without a flush, H2 would replay the commands on top of the edit.
+      cluster.await(cluster.node(3).takeSnapshot());
       cluster.stop(3);
       try (M editor = machine()) {
         MemberId member = new MemberId(3, 300);
