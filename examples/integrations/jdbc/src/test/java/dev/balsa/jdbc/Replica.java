@@ -43,7 +43,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
       return command(replica -> replica.update(sql, parameters));
     }
 
-    long register(Body body) {
+    private long register(Body body) {
       bodies.add(body);
       return bodies.size() - 1L;
     }

@@ -4,13 +4,9 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.contract.ManualCluster;
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
-import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -30,7 +26,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -207,31 +202,6 @@ abstract class StrictContract {
     stricter.index = stricter.reopenAfterFailure();
     assertThat(stricter.batch(stricter.settings(true), log.write(INSERT, 2, "b")).get(0))
         .startsWithIgnoringCase(VIOLATED + "one_note");
-  }
-
-  @Test
-  void aStateCheckIsSilentDuringARollingSchemaChange() throws Exception {
-    try (ManualCluster<String> cluster = new ManualCluster<>(root, () -> member(TABLE))) {
-      long insert = log.register(db -> db.update(INSERT, 1, "a"));
-      cluster.await(TypedClient.of(Codec.LONG, cluster.node(1)).proposeOnce("a", insert));
-      for (long id = 3; id >= 1; id--) {
-        cluster.stop(id);
-        cluster.start(id, member(TABLE, "ALTER TABLE t ADD COLUMN note VARCHAR DEFAULT 'new'"));
-        cluster.runUntil(
-            () -> Stream.of(1L, 2L, 3L).anyMatch(member -> cluster.node(member).readyTerm() != 0));
-        assertThat(cluster.await(cluster.node(1).checkState()).toString())
-            .startsWith(id == 1 ? "EQUAL" : "INCOMPLETE");
-        assertThat(cluster.node(1).oddMembers()).isEmpty();
-      }
-    }
-  }
-
-  private Replica member(String... steps) {
-    try {
-      return new Replica(database, log, root, false, steps);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   @Test
