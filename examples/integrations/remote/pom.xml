@@ -132,6 +132,7 @@
             <configuration>
               <includes>
                 <include>**/Test*.class</include>
+                <include>**/ResumingServer.class</include>
               </includes>
             </configuration>
           </execution>
