@@ -395,7 +395,9 @@ class HaltTest {
       assertThat(end.get(1, TimeUnit.MINUTES)).hasMessageContaining("amount -3");
       assertThat(fatal.get(1, TimeUnit.MINUTES)).hasMessageContaining("amount -3");
       assertThat(node.terminated()).isCompletedExceptionally();
-      node.skipEntry(node.haltedEntry().orElseThrow().index(), Set.of()).get(1, TimeUnit.MINUTES);
+      HaltedEntry entry = node.haltedEntry().orElseThrow();
+      assertThat(entry.command()).isEqualTo("-3");
+      node.skipEntry(entry.index(), Set.of()).get(1, TimeUnit.MINUTES);
 
       resumed.get(1, TimeUnit.MINUTES);
       assertThat(node.read(machine::total).get(1, TimeUnit.MINUTES)).isEqualTo(5);
