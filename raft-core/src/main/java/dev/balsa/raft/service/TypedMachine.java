@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
-import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -44,15 +44,18 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   TypedMachine(Codec<C> commands, Codec<R> results, Shape state) {
     this.commands = Objects.requireNonNull(commands, "commands");
     Objects.requireNonNull(results, "results");
-    this.control = new Control(this, Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
+    this.control =
+        new Control(
+            this,
+            Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
     this.table = new SessionTable<>(control.atVersionInUse(results));
     this.skips = new Skips<>(table, control, commands);
   }
 
   /**
    * Applies one committed command, deterministically. It is not called for a duplicate. An
-   * exception halts the replica, so report a command that cannot be executed in its result, or throw
-   * {@link RejectedException#of}.
+   * exception halts the replica, so report a command that cannot be executed in its result, or
+   * throw {@link RejectedException#of}.
    *
    * @param index the command's log index
    * @return an immutable value or a copy; may be null, as for {@code Void}

@@ -185,7 +185,10 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   @Override
   public long dueTick() {
-    return isOutranked || (isLeader && (cannotServeSnapshot.getAsBoolean() || cannotApply.getAsBoolean())) ? nextCheck : NEVER;
+    return isOutranked
+            || (isLeader && (cannotServeSnapshot.getAsBoolean() || cannotApply.getAsBoolean()))
+        ? nextCheck
+        : NEVER;
   }
 
   @Override
@@ -210,10 +213,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         .map(Status.PeerProgress::id)
         .filter(id -> isFit(status, id) && !backoff(id).isPausing(now))
         .min((a, b) -> Long.compareUnsigned(a - self, b - self))
-        .ifPresent(
-            id ->
-                maybeTransfer(
-                    status, id, true, cause));
+        .ifPresent(id -> maybeTransfer(status, id, true, cause));
   }
 
   /** Transfers to the voter of the highest priority that has been healthy for long enough. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
-import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
