@@ -12,9 +12,9 @@ public enum NodeState {
   REMOVED,
   /**
    * It has stopped by itself, and acknowledges nothing any more: its state machine threw, what the
-   * log holds cannot be read, or the whole host failed. {@link RaftNode#terminated} tells why.
-   * A {@linkplain RaftNode#haltedEntry halted} replica is in this state too, but still takes part
-   * in Raft, and runs again when its entry is skipped.
+   * log holds cannot be read, or the whole host failed. {@link RaftNode#terminated} tells why. A
+   * {@linkplain RaftNode#haltedEntry halted} replica is in this state too, but still takes part in
+   * Raft, and runs again when its entry is skipped.
    */
   FAILED,
   /** It has been closed, or is about to be. */

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.spi.SkipId;
-import dev.balsa.raft.spi.CheckControl.Findings;
-import org.jspecify.annotations.Nullable;
-import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.service.shape.Shapes;
+import dev.balsa.raft.spi.CheckControl.Findings;
+import dev.balsa.raft.spi.SkipId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A log entry of a typed state machine. The format is in docs/internals/session-format.md. */
 @NullMarked
@@ -102,8 +102,8 @@ sealed interface Operation {
   record Found(Findings findings) implements Operation {}
 
   /**
-   * The decision to skip an entry, or what the host applies in place of that {@code entry}. Only the
-   * decision is written to the log. Needs feature level 3.
+   * The decision to skip an entry, or what the host applies in place of that {@code entry}. Only
+   * the decision is written to the log. Needs feature level 3.
    */
   record Skip(boolean isDecision, SkipId id, byte[] entry) implements Operation {
     static final int KIND = 14;
@@ -214,7 +214,8 @@ sealed interface Operation {
       case 10 -> new Time(in.readLong(), in.readLong());
       case 11 -> new Version(in.readInt());
       case SETTINGS_KIND ->
-          new Settings(in.readBoolean(), readLongs(in), in.available() > 0 ? Shapes.read(in) : null);
+          new Settings(
+              in.readBoolean(), readLongs(in), in.available() > 0 ? Shapes.read(in) : null);
       case 13 ->
           in.readBoolean()
               ? new Found(new Findings(in.readLong(), in.readLong(), readLongs(in), readLongs(in)))

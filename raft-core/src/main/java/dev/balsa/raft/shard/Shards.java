@@ -33,11 +33,12 @@ import org.jspecify.annotations.Nullable;
  * which every host replicates, stores the hosts and the wanted placement, and every host makes its
  * replicas follow it.
  *
- * <p>All calls work on any host, but for those that name this host's replica. An operation that the catalog has accepted continues through
- * crashes, also of the caller's host, and is safe to repeat: the repeat waits for the same
- * operation. Its future has no time limit; {@link #info} shows the progress. Futures fail with
- * {@link ShardException} or {@link dev.balsa.raft.node.RefusedException} if the call had no effect,
- * and otherwise with {@link dev.balsa.raft.node.OutcomeUnknownException}.
+ * <p>All calls work on any host, but for those that name this host's replica. An operation that the
+ * catalog has accepted continues through crashes, also of the caller's host, and is safe to repeat:
+ * the repeat waits for the same operation. Its future has no time limit; {@link #info} shows the
+ * progress. Futures fail with {@link ShardException} or {@link
+ * dev.balsa.raft.node.RefusedException} if the call had no effect, and otherwise with {@link
+ * dev.balsa.raft.node.OutcomeUnknownException}.
  *
  * <p>It stops with its host. Do not stop, delete or reconfigure a shard's group yourself.
  *

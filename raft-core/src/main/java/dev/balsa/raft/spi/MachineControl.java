@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects the host to a typed state machine's replicated time and application version. The typed

@@ -96,7 +96,8 @@ class ApplyPoolTest {
         .containsExactly("loop", "log", "apply", "snapshot", "fetch", "check");
     assertThat(build(options -> options.applyThreads(3)).agents())
         .extracting(Agent::name)
-        .containsExactly("loop", "log", "apply", "apply-2", "apply-3", "snapshot", "fetch", "check");
+        .containsExactly(
+            "loop", "log", "apply", "apply-2", "apply-3", "snapshot", "fetch", "check");
     assertThatThrownBy(() -> build(options -> options.applyThreads(2).applyOnLoop(true)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("applyOnLoop needs applyThreads=1 (applyThreads=2)");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.node.NodeListener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
@@ -9,6 +8,7 @@ import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -62,7 +62,12 @@ final class Group {
     this(directory, factory, level, options, NodeListener.NONE);
   }
 
-  Group(Path directory, Function<Long, Total> factory, int level, NodeOptions options, NodeListener listener) {
+  Group(
+      Path directory,
+      Function<Long, Total> factory,
+      int level,
+      NodeOptions options,
+      NodeListener listener) {
     this.listener = listener;
     this.options = options;
     this.level = level;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
-import dev.balsa.raft.spi.SkipId;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,6 +17,7 @@ import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.wal.inspect.RepairForecast;

@@ -20,11 +20,13 @@ class ReplicaAdministrationTest extends RemoteFixture {
 
   @Test
   void theRightToInspectShowsNoCommandAndChangesNothing() throws Exception {
-    var host = single(server -> server.authorizer((caller, action, group) -> action == Action.INSPECT));
+    var host =
+        single(server -> server.authorizer((caller, action, group) -> action == Action.INSPECT));
     var admin = AdminGrpc.newBlockingStub(channel(host.server));
     assertOnWire(() -> admin.getHalted(SECOND), "refused", "PERMISSION_DENIED");
     assertOnWire(() -> admin.check(SECOND), "refused", "PERMISSION_DENIED");
-    assertOnWire(() -> admin.skip(SkipRequest.getDefaultInstance()), "refused", "PERMISSION_DENIED");
+    assertOnWire(
+        () -> admin.skip(SkipRequest.getDefaultInstance()), "refused", "PERMISSION_DENIED");
     assertOnWire(() -> admin.replaceState(SECOND), "refused", "PERMISSION_DENIED");
     assertOnWire(() -> admin.restartReplica(SECOND), "refused", "PERMISSION_DENIED");
   }

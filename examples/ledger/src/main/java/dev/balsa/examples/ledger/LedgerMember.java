@@ -121,10 +121,10 @@ public final class LedgerMember implements Callable<Integer> {
             .storage(log)
             .machineDirectory(data.resolve("shards"))
             .transport(transport)
+            .preset()
             .options(
                 o ->
-                    o.applyThreads(4)
-                        .snapshotEvery(logEntries)
+                    o.snapshotEvery(logEntries)
                         .trailingEntries(logEntries)
                         .snapshotEveryBytes(LOG_BYTES)
                         .trailingBytes(LOG_BYTES));

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
-import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
@@ -56,6 +55,7 @@ import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
 import dev.balsa.raft.node.storage.Retries;
 import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

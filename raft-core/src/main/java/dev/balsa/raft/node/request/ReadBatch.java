@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.request;
 
-import java.util.function.Supplier;
 import dev.balsa.raft.model.Refusal;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Reads that share one request for a read index, and so one answer.
