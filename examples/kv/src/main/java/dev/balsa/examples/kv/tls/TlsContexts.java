@@ -52,12 +52,12 @@ public final class TlsContexts {
       throws SSLException {
     SslContextBuilder builder =
         SslContextBuilder.forServer(own.keyManager())
-            .trustManager(new ResumptionCheck(own.trustManager()))
+            .trustManager(own.trustManager())
             .clientAuth(areClientsToProveThemselves ? ClientAuth.REQUIRE : ClientAuth.NONE)
             .sslProvider(SslProvider.JDK)
             .sessionTimeout(1);
     // Not Netty's ALPN: it initializes Bouncy Castle's provider, on the event loop, to detect it.
-    return new DelegatingSslContext(limit(builder, protocols).build()) {
+    return new DelegatingSslContext(new FullHandshakes(limit(builder, protocols)::build)) {
       @Override
       protected void initEngine(SSLEngine engine) {
         engine.setHandshakeApplicationProtocolSelector(
@@ -92,7 +92,8 @@ public final class TlsContexts {
       KeyManager keys, X509ExtendedTrustManager trust, TlsProtocols protocols) throws SSLException {
     SslContextBuilder builder =
         GrpcSslContexts.forClient().trustManager(new UnderscoreHostCheck(trust));
-    return limit(keys == null ? builder : builder.keyManager(keys), protocols).build();
+    return new FullHandshakes(
+        limit(keys == null ? builder : builder.keyManager(keys), protocols)::build);
   }
 
   private static SslContextBuilder limit(SslContextBuilder builder, TlsProtocols protocols) {

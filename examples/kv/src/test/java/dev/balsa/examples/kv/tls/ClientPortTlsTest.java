@@ -10,7 +10,13 @@ import dev.balsa.examples.kv.proto.StatusRequest;
 import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.request.Callers;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.testkit.FreePorts;
 import io.grpc.ManagedChannel;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -115,14 +121,21 @@ class ClientPortTlsTest {
   /** Fails unless a request is answered. */
   private SSLSession request(SSLContext client, String version, String... suites)
       throws IOException {
-    try (SSLSocket socket =
-        (SSLSocket) client.getSocketFactory().createSocket("127.0.0.1", member.clientPort())) {
+    return request(member.clientPort(), "/version", client, version, suites);
+  }
+
+  private static SSLSession request(
+      int port, String path, SSLContext client, String version, String... suites)
+      throws IOException {
+    try (SSLSocket socket = (SSLSocket) client.getSocketFactory().createSocket("127.0.0.1", port)) {
       socket.setSoTimeout(60_000);
       socket.setEnabledProtocols(new String[] {version});
       if (suites.length > 0) {
         socket.setEnabledCipherSuites(suites);
       }
-      socket.getOutputStream().write("GET /version HTTP/1.1\r\nHost: h\r\n\r\n".getBytes(UTF_8));
+      socket
+          .getOutputStream()
+          .write(("GET " + path + " HTTP/1.1\r\nHost: h\r\n\r\n").getBytes(UTF_8));
       if (!new String(socket.getInputStream().readNBytes(12), UTF_8).equals("HTTP/1.1 200")) {
         throw new IOException("no answer");
       }
@@ -156,7 +169,9 @@ class ClientPortTlsTest {
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void aResumedSessionDoesNotOutliveRevocation(String version) throws Exception {
     revoke(issue("other.example"));
+    int metrics = FreePorts.port();
     start(
+        "--listen-metrics-urls=https://127.0.0.1:" + metrics,
         "--trusted-ca-file=" + home.resolve("ca"),
         "--client-crl-file=" + home.resolve("crl"),
         "--client-cert-allowed-hostname=a.example,user.example");
@@ -164,11 +179,44 @@ class ClientPortTlsTest {
     SSLContext client = client(user);
     request(client, version);
     request(client, version);
+    request(metrics, "/metrics", client, version);
+    request(metrics, "/metrics", client, version);
 
     revoke(user, issue("other.example"));
 
     assertRefused(client, version);
+    assertThatThrownBy(() -> request(metrics, "/metrics", client, version))
+        .isInstanceOf(IOException.class);
     request(client(issue("a.example")), version);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void aCallerChecksARevokedServerThatIssuesTickets(String version) throws Exception {
+    revoke();
+    Path both = home.resolve("both");
+    Certificates own = Certificates.of(both, both, home.resolve("ca"), home.resolve("crl"));
+    SslContext server = SslContextBuilder.forServer(own.keyManager()).protocols(version).build();
+    SslContext caller = TlsContexts.forCalls(own);
+    handshake(caller, server);
+    handshake(caller, server);
+
+    revoke(user);
+
+    assertThatThrownBy(() -> handshake(caller, server)).hasStackTraceContaining("is revoked");
+  }
+
+  /** Makes the caller's engine as gRPC does, and delivers everything, including tickets. */
+  private static void handshake(SslContext caller, SslContext server) {
+    SslHandler tls = new SslHandler(caller.newEngine(ByteBufAllocator.DEFAULT, "user.example", 1));
+    EmbeddedChannel near = new EmbeddedChannel(tls);
+    EmbeddedChannel far = new EmbeddedChannel(server.newHandler(ByteBufAllocator.DEFAULT));
+    while (!near.outboundMessages().isEmpty() || !far.outboundMessages().isEmpty()) {
+      boolean isNear = !near.outboundMessages().isEmpty();
+      Object bytes = (isNear ? near : far).readOutbound();
+      (isNear ? far : near).writeInbound(bytes);
+    }
+    assertThat(tls.handshakeFuture().isSuccess()).isTrue();
   }
 
   @Test
