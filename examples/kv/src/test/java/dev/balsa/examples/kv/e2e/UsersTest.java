@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.kv.launcher.MemberProcess;
 import dev.balsa.examples.kv.probe.Probe;
+import dev.balsa.raft.node.RaftHost;
 import io.etcd.jetcd.ByteSequence;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -195,7 +196,8 @@ class UsersTest {
   void theFeatureLevelIsRaisedByAnAdministratorOnly() {
     String endpoint = "--endpoints=" + cluster.member(1).endpoint();
     assertThat(Cluster.command("feature-level", "raise", endpoint, ROOT).succeeds().text())
-        .isEqualTo("feature level 2 (supported: 2)");
+        .isEqualTo(
+            "feature level %1$s (supported: %1$s)".formatted(RaftHost.supportedFeatureLevel()));
     assertThat(Cluster.command("feature-level", "raise", endpoint, ALICE).fails(1).err())
         .contains("permission denied");
     assertThat(Cluster.command("feature-level", "lower").fails(2).err()).contains("'lower'");
