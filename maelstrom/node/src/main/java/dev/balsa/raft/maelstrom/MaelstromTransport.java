@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Carries messages between members over Maelstrom's network. A frame is what it is over TCP, as
- * text in a body; there are no connections, and Maelstrom names the sender. Lease reads need the
- * feature level from a handshake, so with them every body carries one.
+ * text in a body; there are no connections, and Maelstrom names the sender. Any body may be the
+ * first that arrives, so each carries the handshake, without which a group stays at feature level
+ * 0.
  */
 final class MaelstromTransport implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(MaelstromTransport.class);
@@ -38,13 +39,11 @@ final class MaelstromTransport implements Transport {
   private final MessageCodec codec = new ProtobufMessageCodec();
   private final Map<Long, String> peers = new ConcurrentHashMap<>();
   private final SnapshotTransfers snapshots;
-  private final boolean sendsHandshakes;
   private final Map<MemberId, Long> acceptedBootEpochs = new ConcurrentHashMap<>();
   private volatile LogIdentity identity;
   private volatile Listener listener;
 
-  MaelstromTransport(String self, Lines lines, boolean sendsHandshakes) {
-    this.sendsHandshakes = sendsHandshakes;
+  MaelstromTransport(String self, Lines lines) {
     this.self = self;
     this.lines = lines;
     this.snapshots = new SnapshotTransfers(this::sendBody);
@@ -74,9 +73,7 @@ final class MaelstromTransport implements Transport {
       // Whoever draws or counts what is said sees more than frames.
       String type = TYPE + message.type().name().toLowerCase(Locale.ROOT);
       ObjectNode body = Json.body(type).put("frame", encode(group, message));
-      if (sendsHandshakes) {
-        body.put("boot_epoch", identity.bootEpoch()).put("feature_level", listener.featureLevel());
-      }
+      body.put("boot_epoch", identity.bootEpoch()).put("feature_level", listener.featureLevel());
       sendBody(peer, body);
     }
   }
@@ -86,6 +83,11 @@ final class MaelstromTransport implements Transport {
     ByteBuffer frame = ByteBuffer.allocate(buffers.stream().mapToInt(ByteBuffer::remaining).sum());
     buffers.forEach(frame::put);
     return Base64.getEncoder().encodeToString(frame.array());
+  }
+
+  @Override
+  public boolean carriesSleepMessages() {
+    return true;
   }
 
   /** The lines are flushed by the thread that writes them. */
@@ -126,6 +128,9 @@ final class MaelstromTransport implements Transport {
   /** Reports the handshake of each start of a peer once; false if the member refuses it. */
   private boolean acceptHandshake(Envelope message, MemberId from) {
     long bootEpoch = message.body().path("boot_epoch").asLong();
+    if (bootEpoch < 1) {
+      throw new IllegalArgumentException("boot_epoch must be at least 1, but is " + bootEpoch);
+    }
     if (bootEpoch > acceptedBootEpochs.getOrDefault(from, 0L)) {
       int level = message.body().path("feature_level").asInt();
       Handshake handshake =

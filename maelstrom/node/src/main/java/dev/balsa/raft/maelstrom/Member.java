@@ -89,7 +89,7 @@ final class Member implements AutoCloseable {
     WalConfig config = WalConfig.of(directory).withFileSystem(disk).withSegmentBytes(SEGMENT_BYTES);
     Wal wal = Wal.openOrFormat(config, members.clusterId("maelstrom"), id, new SecureRandom());
     LogIdentity identity = wal.identity();
-    MaelstromTransport transport = new MaelstromTransport(self, lines, leases.isOn());
+    MaelstromTransport transport = new MaelstromTransport(self, lines);
     Database database = new Database();
     RaftNode<ObjectNode> raft =
         RaftNode.<ObjectNode>builder()
@@ -99,6 +99,7 @@ final class Member implements AutoCloseable {
             .stateMachine(database)
             .bootstrap(members)
             .options(OPTIONS)
+            .listener(new FeatureLevelLog())
             .start();
     raft.setLeaseReads(leases);
     // No other directory and no other start of this one has these three.
@@ -223,6 +224,11 @@ final class Member implements AutoCloseable {
     boolean isDefinite = isReadOnly || failure instanceof RefusedException;
     ErrorCode code = isDefinite ? ErrorCode.TEMPORARILY_UNAVAILABLE : ErrorCode.CRASH;
     return new RequestException(code, String.valueOf(failure.getMessage())).toBody();
+  }
+
+  /** The feature level of this member's current configuration. */
+  int featureLevel() {
+    return raft.status().membership().featureLevel();
   }
 
   /** Completes if the member stops by itself. */

@@ -176,6 +176,11 @@ final class Node implements AutoCloseable {
     lines.send(message.answer(new RequestException(code, text).toBody()));
   }
 
+  /** The feature level of the group as this node knows it; 0 before init. */
+  int featureLevel() {
+    return member == null ? 0 : member.featureLevel();
+  }
+
   @Override
   public void close() {
     if (member != null) {

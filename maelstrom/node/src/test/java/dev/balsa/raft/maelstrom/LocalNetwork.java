@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -93,6 +94,12 @@ final class LocalNetwork {
     place.node.close();
     place.output.interrupt();
     place.output.join();
+  }
+
+  /** Asks on the thread that owns the node. */
+  int featureLevel(String name) throws InterruptedException, ExecutionException {
+    Place place = places.get(name);
+    return place.input.submit(place.node::featureLevel).get();
   }
 
   /** Sends a request, and awaits its answer. */

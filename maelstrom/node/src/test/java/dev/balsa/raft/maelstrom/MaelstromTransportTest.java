@@ -46,8 +46,8 @@ class MaelstromTransportTest {
   private void open() throws IOException {
     PipedInputStream toServing = new PipedInputStream(1 << 20);
     PipedInputStream toFetching = new PipedInputStream(1 << 20);
-    fetching = new MaelstromTransport("n0", lines(toServing), false);
-    serving = new MaelstromTransport("n1", lines(toFetching), false);
+    fetching = new MaelstromTransport("n0", lines(toServing));
+    serving = new MaelstromTransport("n1", lines(toFetching));
     fetching.addPeer(2, "n1");
     fetching.start(new LogIdentity(7, new MemberId(1, 10), 1), new Listener());
     serving.start(new LogIdentity(7, new MemberId(2, 20), 1), new Listener());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.maelstrom.wire.Json;
+import dev.balsa.raft.node.RaftHost;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,6 +57,33 @@ class NodeTest {
       assertThat(written).isEqualTo(Json.body("write_ok"));
       assertThat(network.askUntilServed("n" + (i + 1) % 3, read(1)))
           .isEqualTo(Json.body("read_ok").put("value", i));
+    }
+  }
+
+  @Test
+  void everyNodeReachesTheNewestFeatureLevelWithoutLeases() throws Exception {
+    startAll();
+    assertNewestFeatureLevel();
+  }
+
+  @Test
+  void theLevelIsRaisedWhenTheLastFounderAppears() throws Exception {
+    network.start("n0");
+    network.start("n1");
+    network.askUntilServed("n0", write(1, 5));
+    assertThat(network.featureLevel("n0")).isZero();
+    network.start("n2");
+    assertNewestFeatureLevel();
+  }
+
+  private void assertNewestFeatureLevel() throws Exception {
+    int newest = RaftHost.supportedFeatureLevel();
+    for (String name : new String[] {"n0", "n1", "n2"}) {
+      // The level takes a few configuration entries, and each write is a round of replication.
+      for (int i = 0; i < 500 && network.featureLevel(name) < newest; i++) {
+        network.askUntilServed(name, write(1, i));
+      }
+      assertThat(network.featureLevel(name)).as(name).isEqualTo(newest);
     }
   }
 
