@@ -31,6 +31,9 @@ public final class OwnRun {
   private volatile boolean isReached;
   private volatile boolean isAnnounced;
 
+  /** Set after {@link #isAnnounced}, when the transport has a notice for each known peer. */
+  private volatile boolean areNoticesQueued;
+
   /** The peers that {@link #repeatLevel} has notified in the tick {@code repeatedAt}. */
   private final Set<Long> repeatedTo = new TreeSet<>();
 
@@ -90,11 +93,14 @@ public final class OwnRun {
   /** To be called before any message of this Ready is sent. */
   public void beforeSending(Ready ready) {
     // A process that receives nothing cannot win the election that it starts.
-    if (!isAnnounced
+    if (!areNoticesQueued
         && isReached
         && (promises(ready.messages()) || promises(ready.messagesAfterPersist()))) {
+      // A loop that gets here while another is sending repeats the notices. If it skipped them, its
+      // vote could leave first, and after a crash peers would accept a copy that lacks the vote.
       isAnnounced = true;
       reports.ids().forEach(this::notice);
+      areNoticesQueued = true;
       context.transport.flush();
     }
   }
