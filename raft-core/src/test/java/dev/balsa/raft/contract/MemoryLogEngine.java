@@ -74,6 +74,7 @@ public final class MemoryLogEngine implements LogEngine {
   private boolean refusesAllocations;
   private boolean roomToBeFound;
   private boolean closed;
+  private volatile Runnable beforeWrite = () -> {};
   private boolean isEndless;
   private final List<StorageFinding> findings = new ArrayList<>();
   private DirectoryState directoryState = DirectoryState.NEW;
@@ -337,8 +338,18 @@ public final class MemoryLogEngine implements LogEngine {
     return new TreeSet<>(groups.keySet());
   }
 
+  /** Runs {@code hook} on the writing thread before each write, without a lock. */
+  public void beforeWrite(Runnable hook) {
+    beforeWrite = hook;
+  }
+
   @Override
-  public synchronized void write(List<GroupWrite> writes) throws IOException {
+  public void write(List<GroupWrite> writes) throws IOException {
+    beforeWrite.run();
+    writeAll(writes);
+  }
+
+  private synchronized void writeAll(List<GroupWrite> writes) throws IOException {
     requireWritable();
     for (GroupWrite write : writes) {
       Group group = groups.get(write.group());

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * One member's end of a {@link MemoryNetwork}. Keeps to the contract of {@link Transport} with no
@@ -33,6 +34,8 @@ public final class MemoryTransport implements Transport {
   /** Who waits for a snapshot from a member that does not answer, by group. */
   private final Map<Long, SnapshotReceiver> unanswered = new ConcurrentHashMap<>();
 
+  private volatile Consumer<Message> beforeSend = message -> {};
+  private volatile Consumer<Message> afterSend = message -> {};
   private volatile boolean answersNoFetch;
   private volatile boolean corruptsFetches;
   private volatile Integer reportedFeatureLevel;
@@ -116,11 +119,21 @@ public final class MemoryTransport implements Transport {
     return peers.get(id);
   }
 
+  /** Runs these on the sending thread, before and after a message is queued, without a lock. */
+  public void aroundSend(Consumer<Message> before, Consumer<Message> after) {
+    beforeSend = before;
+    afterSend = after;
+  }
+
   @Override
-  public synchronized void send(long group, Message message) {
-    if (!closed) {
-      queued.add(new Queued(group, message));
+  public void send(long group, Message message) {
+    beforeSend.accept(message);
+    synchronized (this) {
+      if (!closed) {
+        queued.add(new Queued(group, message));
+      }
     }
+    afterSend.accept(message);
   }
 
   @Override

@@ -34,6 +34,9 @@ public final class TestCluster {
   private final int groups;
   private long nanos;
 
+  /** Runs on the thread that has just read the clock. */
+  volatile Runnable afterClockRead = () -> {};
+
   public TestCluster(int size, int groups, Consumer<NodeOptions.Builder> changes) {
     NodeOptions.Builder builder = NodeOptions.builder();
     changes.accept(builder);
@@ -74,10 +77,16 @@ public final class TestCluster {
   void start(long id, Members founders) {
     TestMember member = member(id);
     try {
-      member.start(() -> nanos, network.transport("m" + id), options, founders, groups);
+      member.start(this::readClock, network.transport("m" + id), options, founders, groups);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private long readClock() {
+    long now = nanos;
+    afterClockRead.run();
+    return now;
   }
 
   /** A new member, with an empty disk, that knows whom to ask; admitted by nobody yet. */

@@ -7,6 +7,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.PeerViolation;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ public final class TestMember implements NodeListener {
   public final List<Long> removedFrom = new ArrayList<>();
   final List<String> leaderEvents = new ArrayList<>();
   LongConsumer onReady = term -> {};
+  Runnable onRoleChange = () -> {};
   Throwable fatal;
   boolean requiresAllFounders;
 
@@ -116,6 +118,11 @@ public final class TestMember implements NodeListener {
       }
     }
     throw new AssertionError("no agent " + agentName);
+  }
+
+  @Override
+  public void onSoftState(long group, long term, SoftState state) {
+    onRoleChange.run();
   }
 
   @Override

@@ -34,7 +34,8 @@ class MaelstromHandshakeTest {
   private static final MemberId SENDER = new MemberId(1, 10);
   private static final MemberId RECEIVER = new MemberId(2, 20);
   private static final Message QUERY =
-      new MemberQuery(new Route(SENDER, RECEIVER), new RequestId(1, 9), true, 2, new byte[] {0, -1});
+      new MemberQuery(
+          new Route(SENDER, RECEIVER), new RequestId(1, 9), true, 2, new byte[] {0, -1});
 
   private final RecordingListener listener = new RecordingListener();
   private final MaelstromTransport receiver =

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.context;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.node.sched.Mailbox;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.SnapshotStore;
+import dev.balsa.raft.spi.Transport;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What the transport's threads share with a host's workers. */
+@Timeout(120)
+class ContextRaceTest {
+  private final Preemption preemption = new Preemption();
+
+  @AfterEach
+  void release() {
+    preemption.close();
+  }
+
+  @Test
+  void aDirectoryIsNotTrustedWhileItsStateIsBeingStored() throws Exception {
+    LogEngine disk = TestCluster.disk(1, 100);
+    LogEngine preempted =
+        (LogEngine)
+            Proxy.newProxyInstance(
+                LogEngine.class.getClassLoader(),
+                new Class<?>[] {LogEngine.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals("store")) {
+                    preemption.point();
+                  }
+                  return method.invoke(disk, arguments);
+                });
+    OwnDirectory directory = new OwnDirectory(preempted, true, new Mailbox(), new Broadcast());
+
+    preemption.runToPoint(() -> directory.replaceOrAbstain(List.of(1L)));
+
+    assertThat(directory.isTrusted()).isFalse();
+    preemption.resume();
+    assertThat(directory.isTrusted()).isTrue();
+  }
+
+  @Test
+  void closingATransferFenceWaitsForACommitInTheStore() throws Exception {
+    List<String> events = new CopyOnWriteArrayList<>();
+    SnapshotStore.Sink store =
+        new SnapshotStore.Sink() {
+          @Override
+          public long position() {
+            return 0;
+          }
+
+          @Override
+          public void write(int value) {}
+
+          @Override
+          public void commit() {
+            preemption.point();
+            events.add("committed");
+          }
+
+          @Override
+          public void close() {}
+        };
+    TransferFence fence = new TransferFence();
+    Transport.SnapshotReceiver receiver =
+        fence.fence(
+            new Transport.SnapshotReceiver() {
+              @Override
+              public SnapshotStore.Sink begin(long size, long digest) {
+                return store;
+              }
+
+              @Override
+              public void onComplete() {}
+
+              @Override
+              public void onFailure(Throwable cause) {}
+            });
+
+    preemption.runToPoint(() -> receiver.begin(0, 0).commit());
+    preemption.runUntilBlocked(
+        () -> {
+          fence.close();
+          events.add("fenced");
+        });
+    preemption.resume();
+
+    assertThat(events).containsExactly("committed", "fenced");
+  }
+}

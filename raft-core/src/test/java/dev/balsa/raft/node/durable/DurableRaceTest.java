@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.Tally;
+import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.MachineContext;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A durable state machine is called by the apply, snapshot and database threads at once. */
+@Timeout(120)
+class DurableRaceTest {
+  @TempDir private Path root;
+  private final Preemption preemption = new Preemption();
+
+  @AfterEach
+  void release() {
+    preemption.close();
+  }
+
+  /** Can be preempted at the end of a batch, and while a checkpoint is written. */
+  private final class Machine implements DurableStateMachine<Integer> {
+    final FileTally tally = new FileTally();
+    volatile long lastIndex;
+
+    @Override
+    public long open(MachineContext context) throws IOException {
+      return tally.open(context);
+    }
+
+    @Override
+    public void apply(Batch<Integer> batch) {
+      tally.apply(batch);
+      lastIndex = batch.lastIndex();
+      preemption.point();
+    }
+
+    @Override
+    public CompletionStage<Long> flush() {
+      return tally.flush();
+    }
+
+    @Override
+    public Checkpoint checkpoint(Path directory) throws IOException {
+      Checkpoint made = tally.checkpoint(directory);
+      return new Checkpoint() {
+        @Override
+        public void write() {
+          preemption.point();
+          tally.calls.add("written");
+        }
+
+        @Override
+        public void release() {
+          made.release();
+        }
+      };
+    }
+
+    @Override
+    public void install(Path directory, long index) throws IOException {
+      tally.install(directory, index);
+    }
+
+    @Override
+    public void close() {
+      tally.close();
+    }
+  }
+
+  private final List<Machine> machines = new ArrayList<>();
+
+  private DurableCluster start() throws IOException {
+    return new DurableCluster(root, 3)
+        .start(
+            () -> {
+              machines.add(new Machine());
+              return machines.get(machines.size() - 1);
+            });
+  }
+
+  private Machine machineOf(DurableCluster.Peer peer) {
+    return machines.get((int) peer.id - 1);
+  }
+
+  /** Keeps the cluster from running these agents, and returns what runs them until they idle. */
+  private static Preemption.Action hold(DurableCluster.Peer peer, String prefix) {
+    List<Agent> agents =
+        peer.host.agents().stream().filter(agent -> agent.name().startsWith(prefix)).toList();
+    agents.forEach(agent -> peer.held.add(agent.name()));
+    return () -> {
+      for (int work = 1; work > 0; ) {
+        work = agents.stream().mapToInt(Agent::doWork).sum();
+      }
+    };
+  }
+
+  @Test
+  void aFlushThatEndsDuringABatchMayReportItButCompactsOnlyWhatWasApplied() throws Exception {
+    DurableCluster cluster = start();
+    cluster.write(3);
+    cluster.tick(5);
+    DurableCluster.Peer leader = cluster.leader();
+    Machine machine = machineOf(leader);
+    long before = leader.node.status().appliedIndex();
+    CompletableFuture<Long> flush = new CompletableFuture<>();
+    machine.tally.flushResult = () -> flush;
+    CompletableFuture<Long> compaction = leader.node.takeSnapshot();
+    cluster.tick(1);
+    Preemption.Action apply = hold(leader, "apply");
+    var unused = leader.node.propose(Tally.command("late"));
+    cluster.tick(1);
+    preemption.runToPoint(apply);
+
+    flush.complete(machine.lastIndex);
+    cluster.tick(1);
+    preemption.resume();
+    leader.held.clear();
+
+    assertThat(machine.lastIndex).isGreaterThan(before);
+    assertThat(cluster.await(compaction)).isEqualTo(before);
+  }
+
+  @Test
+  void aDatabaseIsNotClosedWhileItsCheckpointIsWritten() throws Exception {
+    DurableCluster cluster = start();
+    DurableCluster.Peer behind = cluster.leaveBehind(5);
+    DurableCluster.Peer leader = cluster.leader();
+    List<String> calls = machineOf(leader).tally.calls;
+    Preemption.Action snapshots = hold(leader, "snapshot");
+    behind.start();
+    cluster.tickUntil(() -> calls.contains("checkpoint"));
+    preemption.runToPoint(snapshots);
+
+    var unused = leader.host.stopGroup(1);
+    preemption.runUntilBlocked(() -> cluster.tickUntil(() -> calls.contains("close")));
+    preemption.resume();
+
+    assertThat(calls).endsWith("checkpoint", "written", "release", "close");
+  }
+}
