@@ -14,6 +14,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.SkipId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -300,6 +301,23 @@ class HaltTest {
     group.disk(2).failStores(null);
     group.await(skip(1));
     assertTotal(5);
+  }
+
+  @Test
+  void memberThatFindsItsDatabaseCorruptWhileHaltedStillPromises() {
+    start(true);
+    long id = group.follower();
+    propose(10, -3);
+    Fragile.OnDisk machine = (Fragile.OnDisk) group.machines.get(id);
+    machine.isDiskFull = true;
+    machine.context.reportFailure(Fragile.OnDisk.full());
+    group.run(Duration.ofSeconds(1));
+    machine.context.reportFailure(new CorruptDataException("a page is zeroed", null));
+    machine.isDiskFull = false;
+
+    group.await(skip(id % 3 + 1));
+
+    assertTotal(15);
   }
 
   @Test

@@ -389,7 +389,8 @@ final class Recovery<R> {
     if (skipper == null || applier.isOut()) {
       return;
     }
-    boolean isSettled = phase == Phase.HALTED || !suspension.isSuspended();
+    // A discarded state stays unused, and halted peers can replace it only after the skip.
+    boolean isSettled = phase == Phase.HALTED || !suspension.isSuspended() || applier.isFenced();
     if (ledger.isDecided(id) || (!isDirty && !applier.isFenced() && skipper.hasSkipped(id))) {
       reply.accept(SkipAnswer.DECIDED);
     } else if (applier.highestApplied() >= id.index()) {
