@@ -81,6 +81,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private int version = 1;
   private int level;
   private boolean isReading;
+  private long searchedAt;
 
   /**
    * Whether the catalog has caught up since the start. Until then it replays old placements, and
@@ -98,6 +99,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     this.machines = machines;
     this.onStart = onStart;
     this.stored = new TreeSet<>(host.storedGroups());
+    this.searchedAt = cluster.dispatcher().millis();
   }
 
   @Override
@@ -123,6 +125,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     due.addAll(changedShards);
     if (isPoll) {
       due.addAll(unfinished);
+      maybeFindHalted();
     }
     while (!due.isEmpty() && inFlight.size() < MAX_STEPS) {
       long id = due.iterator().next();
@@ -132,6 +135,15 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       }
     }
     return unfinished.size();
+  }
+
+  /** With the preset, a halt does not complete the replica's {@code terminated()}. */
+  private void maybeFindHalted() {
+    long now = cluster.dispatcher().millis();
+    if (now - searchedAt >= PATIENCE_MILLIS) {
+      searchedAt = now;
+      running.forEach((id, replica) -> replica.node().haltedEntry().ifPresent(any -> due.add(id)));
+    }
   }
 
   private void updateServing(long id) {

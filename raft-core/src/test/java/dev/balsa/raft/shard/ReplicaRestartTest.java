@@ -39,6 +39,20 @@ class ReplicaRestartTest {
   }
 
   @Test
+  void catalogNamesAReplicaThatHaltsUnderThePreset() {
+    hosts.options = builder -> builder.strict(true);
+    Hosts.FIRST.stream().sorted().forEach(id -> hosts.deploy(id, 1));
+    long halted = breakFollower();
+
+    hosts.run(8_000);
+    assertThat(hosts.await(hosts.on(4).info(SHARD)).problem()).contains("host " + halted, "halted");
+
+    hosts.await(hosts.on(halted).replaceReplica(SHARD));
+    hosts.assertPlaced(5, List.of(1L, 2L, 3L));
+    assertThat(hosts.await(hosts.on(4).info(SHARD)).problem()).isEmpty();
+  }
+
+  @Test
   void runningReplicaIsLeftAloneAndAnotherHostRefuses() {
     var node = hosts.node(1);
     hosts.await(hosts.on(1).restartReplica(SHARD));
