@@ -196,10 +196,13 @@ final class ReplicaCommands {
               .formatted(member, id));
       calls.onHost(host, stub -> stub.replaceState(AdminTool.target(id, member)));
       GroupReport replica = calls.refresh().replicasOf(id).get(member);
-      while (replica != null && replica.getRestoring() && replica.getState().equals("RUNNING")) {
+      while (replica != null && isBeingReplaced(replica)) {
         tool.terminal.progress("member " + member, "waiting for the leader's state");
         Thread.sleep(250);
         replica = calls.refresh().replicasOf(id).get(member);
+      }
+      if (replica != null && replica.getHaltedIndex() > 0) {
+        replica = calls.refresh().replicasOf(id).get(member); // the halt ends just after the fetch
       }
       if (replica == null || !replica.getState().equals("RUNNING")) {
         throw new AdminException(
@@ -209,6 +212,12 @@ final class ReplicaCommands {
       }
       tool.terminal.done("replaced the state of member " + member + " of group " + id);
       return 0;
+    }
+
+    /** A halted replica stays {@code FAILED} until it has the new state. */
+    private static boolean isBeingReplaced(GroupReport replica) {
+      return replica.getRestoring()
+          && (replica.getState().equals("RUNNING") || replica.getHaltedIndex() > 0);
     }
   }
 

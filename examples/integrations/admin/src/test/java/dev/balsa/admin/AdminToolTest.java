@@ -198,6 +198,21 @@ class AdminToolTest {
   }
 
   @Test
+  void replacesAReplicaThatAloneIsHalted() throws Exception {
+    cluster.isPreset = true;
+    start(false);
+    run(0, "transfer 1");
+    var halted = cluster.host(2);
+    halted.node.read(() -> halted.machine.total = Long.MAX_VALUE).get();
+    TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
+    TestCluster.await(() -> halted.node.haltedEntry().isPresent());
+
+    run(0, "replace 2 --yes");
+
+    assertThat(halted.node.read(() -> halted.machine.total).get()).isEqualTo(5);
+  }
+
+  @Test
   void findsAndReplacesAReplicaThatDiffers() throws Exception {
     cluster.isPreset = true;
     start(false);
