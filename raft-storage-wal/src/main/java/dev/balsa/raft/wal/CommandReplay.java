@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
+import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /** One stored command as a batch whose result no caller awaits. */
@@ -25,8 +31,32 @@ final class CommandReplay<R> implements StateMachine.Batch<R> {
     this.command = command;
   }
 
-  static <R> void apply(StateMachine<R> machine, long index, byte[] command) {
-    machine.apply(new CommandReplay<>(index, command));
+  /** A log's commands, which can be read more than once. */
+  interface Commands {
+    /** Passes on each one with its index, in order. */
+    void forEach(BiConsumer<Long, byte[]> sink) throws IOException;
+  }
+
+  /** Applies the commands, except for those that an operator has skipped. */
+  static <R> void apply(StateMachine<R> machine, Commands commands) throws IOException {
+    EntrySkipper skipper = machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+    Map<Long, SkipId> skipped = new HashMap<>();
+    if (skipper != null) {
+      // A decision lies behind its entry.
+      commands.forEach(
+          (index, command) -> {
+            SkipId decided = skipper.decisionIn(command);
+            if (decided != null) {
+              skipped.put(decided.index(), decided);
+            }
+          });
+    }
+    commands.forEach(
+        (index, command) -> {
+          SkipId id = skipped.get(index);
+          byte[] entry = skipper == null || id == null ? command : skipper.replacement(id, command);
+          machine.apply(new CommandReplay<>(index, entry));
+        });
   }
 
   /**

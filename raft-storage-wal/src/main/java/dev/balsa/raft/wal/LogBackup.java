@@ -166,13 +166,17 @@ public final class LogBackup {
 
   private static void apply(StorageFile file, Section section, long after, StateMachine<?> machine)
       throws IOException {
-    DataInputStream in = PositionalInput.of(file, section.commandsAt, section.end);
-    for (long index = in.readLong(); index != 0; index = in.readLong()) {
-      byte[] command = in.readNBytes(in.readInt());
-      if (index > after) {
-        CommandReplay.apply(machine, index, command);
-      }
-    }
+    CommandReplay.apply(
+        machine,
+        sink -> {
+          DataInputStream in = PositionalInput.of(file, section.commandsAt, section.end);
+          for (long index = in.readLong(); index != 0; index = in.readLong()) {
+            byte[] command = in.readNBytes(in.readInt());
+            if (index > after) {
+              sink.accept(index, command);
+            }
+          }
+        });
   }
 
   /** Writes under a temporary name, so that a file with the final name is always complete. */

@@ -330,11 +330,14 @@ public final class OfflineRecovery {
         CommandReplay.restore(group.id(), PositionalInput.of(snapshot), machine);
       }
     }
-    group.forEach(
-        entries ->
-            entries.stream()
-                .filter(entry -> entry.type() == EntryType.NORMAL)
-                .forEach(entry -> CommandReplay.apply(machine, entry.index(), entry.data())));
+    CommandReplay.apply(
+        machine,
+        sink ->
+            group.forEach(
+                entries ->
+                    entries.stream()
+                        .filter(entry -> entry.type() == EntryType.NORMAL)
+                        .forEach(entry -> sink.accept(entry.index(), entry.data()))));
   }
 
   private static List<String> tailWarnings(OfflineLog log) {

@@ -17,11 +17,15 @@ import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.spi.DirectoryState;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
@@ -349,6 +353,63 @@ class OfflineRecoveryTest {
     assertThatThrownBy(() -> recovery().exportBackup(file)).hasMessageContaining("exists already");
     files.flipBit(file, 400);
     assertThatThrownBy(() -> LogBackup.open(files, file)).hasMessageContaining("is corrupt");
+  }
+
+  /** Joins its commands; "bad" throws after it has been added. */
+  private static final class Words extends TypedStateMachine<String, String, String> {
+    String text = "";
+
+    Words() {
+      super(Codec.STRING, Codec.STRING, Codec.STRING);
+    }
+
+    @Override
+    protected String apply(String word, long index) {
+      text += word;
+      if (word.equals("bad")) {
+        throw new IllegalArgumentException(word);
+      }
+      return text;
+    }
+
+    @Override
+    protected String state() {
+      return text;
+    }
+
+    @Override
+    protected void restoreState(String state) {
+      text = state;
+    }
+  }
+
+  @Test
+  void backupAndReplayLeaveOutASkippedEntry() throws IOException {
+    EntrySkipper skipper = new Words().machineControl().orElseThrow().skipper().orElseThrow();
+    List<byte[]> commands =
+        List.of(plain("a"), plain("bad"), plain("b"), skipper.decisionEntry(new SkipId(1, 2, 2)));
+    try (Wal wal = Wal.open(config(DIRECTORY))) {
+      wal.bootstrap(11, SnapshotMetadata.bootstrap(FIRST));
+      for (int index = 1; index <= commands.size(); index++) {
+        Entry entry = Entry.of(new EntryId(2, index), EntryType.NORMAL, commands.get(index - 1));
+        write(wal, 11, new HardState(2, 0, index), entry);
+      }
+    }
+    Path file = Path.of("/data/backup");
+    recovery().exportBackup(file);
+    Words restored = new Words();
+    Words replayed = new Words();
+
+    LogBackup.open(files, file).restore(11, restored);
+    recovery().replay(11, replayed);
+
+    assertThat(restored.text).isEqualTo("ab");
+    assertThat(replayed.text).isEqualTo("ab");
+  }
+
+  /** The entry of a command without a key or session. */
+  private static byte[] plain(String word) {
+    return HexFormat.of().parseHex("0100" + HexFormat.of().formatHex(Codec.STRING.encode(word)));
   }
 
   @Test
