@@ -7,6 +7,7 @@ import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,6 +34,9 @@ final class RecordedSettings implements MachineControl.Settings {
   private volatile GroupSettings current = GroupSettings.NONE;
   private volatile Shapes shapes = Shapes.NONE;
 
+  /** The shapes, unless they are provisional and have additions that this member lacks. */
+  private volatile Shapes bindingShapes = Shapes.NONE;
+
   /** Whether this member's schema or shapes differ from the recorded ones. */
   private volatile boolean differs;
 
@@ -56,7 +60,7 @@ final class RecordedSettings implements MachineControl.Settings {
   }
 
   Shapes shapes() {
-    return shapes;
+    return bindingShapes;
   }
 
   boolean statesCommands() {
@@ -106,13 +110,17 @@ final class RecordedSettings implements MachineControl.Settings {
   }
 
   private void compare() {
+    bindingShapes = ownShapes.conflictWith(shapes) == null ? shapes : Shapes.NONE;
     differs = !ownSchema.equals(current.schemaSteps()) || !ownShapes.at(version).equals(shapes);
   }
 
   private void require(Shapes recorded) throws IOException {
     // Other records would decode the same bytes differently, or write bytes that stop the peers.
     String conflict = ownShapes.conflictWith(recorded);
-    if (conflict != null) {
+    // A member that was not asked may lack what the majority has added, and is not locked out.
+    if (conflict != null
+        && !(recorded.isProvisional()
+            && recorded.conflictWith(ownShapes.at(recorded.version())) == null)) {
       throw new IOException(
           "this member's records do not match the group's: %s. Start it with the records that the other members have; its data is kept. To extend a record, append a component with @Since"
               .formatted(conflict));
@@ -135,7 +143,7 @@ final class RecordedSettings implements MachineControl.Settings {
   }
 
   @Override
-  public byte @Nullable [] entry(Collection<byte[]> statements, boolean includesShapes) {
+  public byte @Nullable [] entry(Collection<byte[]> statements, boolean isComplete, boolean includesShapes) {
     List<Operation.Settings> all =
         statements.stream().map(RecordedSettings::parse).filter(Objects::nonNull).toList();
     if (all.isEmpty() || all.size() < statements.size()) {
@@ -143,11 +151,12 @@ final class RecordedSettings implements MachineControl.Settings {
     }
     GroupSettings now = current;
     boolean strict = now.isStrict() || all.stream().allMatch(Operation.Settings::isStrict);
-    List<List<Long>> schemas =
-        all.stream().map(Operation.Settings::schemaSteps).distinct().toList();
-    List<Long> schema = schemas.size() == 1 ? schemas.get(0) : now.schemaSteps();
+    List<Long> schema =
+        agreedSteps(all.stream().map(Operation.Settings::schemaSteps).distinct().toList());
     Shapes agreed =
         includesShapes ? agreed(all.stream().map(this::usableShapes).distinct().toList()) : shapes;
+    // The member that is down must meet them before the first command, which it could misread.
+    agreed = isComplete ? agreed : agreed.provisional();
     boolean hasShapes = !agreed.equals(shapes);
     if (strict == now.isStrict() && schema.equals(now.schemaSteps()) && !hasShapes) {
       return null;
@@ -156,13 +165,27 @@ final class RecordedSettings implements MachineControl.Settings {
         new Operation.Settings(strict, schema, hasShapes ? agreed : null));
   }
 
+  /**
+   * During a deploy, the steps that all members have run. Without them, a group that is created
+   * then could not reject any violation.
+   */
+  private List<Long> agreedSteps(List<List<Long>> stated) {
+    List<Long> shortest = Collections.min(stated, Comparator.comparingInt(List::size));
+    boolean isShared =
+        stated.stream().allMatch(steps -> steps.subList(0, shortest.size()).equals(shortest));
+    return stated.size() == 1 || (isShared && shortest.size() > current.schemaSteps().size())
+        ? shortest
+        : current.schemaSteps();
+  }
+
   /** The shapes that may be recorded without locking out any member that has stated its own. */
   private Shapes agreed(List<Shapes> stated) {
     if (stated.size() == 1) {
       return stated.get(0);
     }
     // A group that is created in the middle of a deploy still needs a guard for the older members.
-    for (Shapes base : shapes.equals(Shapes.NONE) ? stated : List.<Shapes>of()) {
+    boolean isOpen = shapes.equals(Shapes.NONE) || shapes.isProvisional();
+    for (Shapes base : isOpen ? stated : List.<Shapes>of()) {
       if (stated.stream().allMatch(other -> other.isExtensionOf(base))) {
         return base;
       }

@@ -78,8 +78,12 @@ public interface MachineControl {
     /** What this member states. */
     byte[] statement(boolean strict);
 
-    /** The command that records what all these statements agree on; null if that is nothing new. */
-    byte @Nullable [] entry(Collection<byte[]> statements, boolean includesShapes);
+    /**
+     * The command that records what all these statements agree on; null if that is nothing new.
+     *
+     * @param isComplete whether they are those of all members, and not only of a majority
+     */
+    byte @Nullable [] entry(Collection<byte[]> statements, boolean isComplete, boolean includesShapes);
 
     /**
      * If no shapes are recorded for the version in use: the members whose records conflict with

@@ -171,4 +171,38 @@ class ChangedRecordTest {
     assertThatThrownBy(() -> group.deploy(1, FIRST.version(2)))
         .hasMessageContaining("has lost a component");
   }
+
+  /** Hosts 1 and 2 create the group and apply a command while host 3 is down. */
+  private static Deployment createdWithoutThird(Release release, Object command) {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, release, false));
+    group.run(5_000);
+    group.crash(3);
+    group.startGroup(1, release);
+    group.startGroup(2, release);
+    group.propose(1, command);
+    return group;
+  }
+
+  @Test
+  void aHostThatWasDownWhenTheGroupWasCreatedStopsBeforeItMisreadsACommand() {
+    Deployment group = createdWithoutThird(FIRST, PAY);
+    group.start(3, SWAPPED);
+    var call = group.client(3).propose(new Swapped.Pay("bob", "ann"));
+    group.runUntil(() -> group.nodes.get(3L).state() == NodeState.FAILED);
+    assertThat(group.failureOf(call)).isNotNull();
+    assertThat(group.machines.get(3L).applied).isEmpty();
+    assertThat(group.machines.get(1L).applied).containsExactly(PAY);
+  }
+
+  @Test
+  void aMajorityWithAnAdditionDoesNotLockOutAHostThatWasDown() {
+    Deployment group = createdWithoutThird(UNMARKED, new Unmarked.Pay("ann", "bob"));
+    group.start(3, FIRST);
+    group.propose(3, PAY);
+    group.run(3_000);
+    assertThat(group.machines.get(3L).applied).containsExactly(PAY, PAY);
+    assertThat(group.failureOf(group.client(1).propose(new Unmarked.Refund())))
+        .hasMessageContaining("VERSION_TOO_LOW");
+  }
 }

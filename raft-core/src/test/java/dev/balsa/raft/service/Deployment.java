@@ -13,9 +13,11 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -91,6 +93,7 @@ final class Deployment {
   final Map<Long, RaftHost> hosts = new TreeMap<>();
   final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
+  private final Queue<Map.Entry<Long, Runnable>> delayed = new ArrayDeque<>();
   int level = RaftHost.supportedFeatureLevel();
   long millis;
 
@@ -167,7 +170,15 @@ final class Deployment {
     return nodes.values().stream().map(property).toList();
   }
 
+  /** Delays all later messages, in order. */
+  void slowDown(long oneWayMillis) {
+    network.intercept((message, delivery) -> delayed.add(Map.entry(millis + oneWayMillis, delivery)));
+  }
+
   private void settle() {
+    while (!delayed.isEmpty() && delayed.peek().getKey() <= millis) {
+      delayed.remove().getValue().run();
+    }
     for (int work = 1, steps = 0; work > 0; steps++) {
       assertThat(steps).isLessThan(100_000);
       work = network.deliverOne() ? 1 : 0;

@@ -97,4 +97,32 @@ class GroupSettingsTest {
     group.propose(3, "c");
     assertThat(metrics.groupWakeUps.value()).isEqualTo(wakeUps + 1);
   }
+
+  @Test
+  void theFirstCommandsWaitForTheSettingsOverASlowLink() {
+    Deployment group = new Deployment();
+    group.slowDown(400);
+    IDS.forEach(id -> group.start(id, STRICT));
+    assertThat(group.propose(group.leader(), "a")).isEqualTo("true [7]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {100, 400})
+  void aGroupCreatedWhileAHostIsDownIsStrictOverASlowLink(int oneWayMillis) {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, STRICT, false));
+    group.run(5_000);
+    group.crash(3);
+    group.slowDown(oneWayMillis);
+    group.startGroup(1, STRICT);
+    group.startGroup(2, STRICT);
+    assertThat(group.propose(group.leader(), "a")).isEqualTo("true [7]");
+  }
+
+  @Test
+  void aGroupCreatedDuringASchemaChangeRecordsTheStepsThatAllMembersHave() {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, id == 1 ? PLAIN.strict(7L, 8L) : STRICT));
+    assertThat(group.propose(1, "a")).isEqualTo("true [7]");
+  }
 }

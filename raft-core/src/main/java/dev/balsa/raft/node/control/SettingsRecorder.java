@@ -53,8 +53,10 @@ public final class SettingsRecorder implements GroupPart {
   /** Forwarded commands beyond this are dropped, as the network might drop them. */
   private static final long MAX_HELD_BYTES = 16 << 20;
 
-  /** In election timeouts. */
-  private static final int HOLD_TIMEOUTS = 2;
+  /** In election timeouts. The level and the poll take several round trips, which may be slow. */
+  private static final int HOLD_TIMEOUTS = 10;
+
+  private static final int ABSENT_FOUNDER_TIMEOUTS = 2;
 
   private static final int MAX_PAUSE_TIMEOUTS = 64;
 
@@ -77,6 +79,7 @@ public final class SettingsRecorder implements GroupPart {
   private long heldBytes;
   private boolean holdsOwn;
   private long holdEndsAt;
+  private long foundersDueAt;
 
   private boolean leads;
   private long term = -1;
@@ -173,10 +176,13 @@ public final class SettingsRecorder implements GroupPart {
     Membership members = status.membership();
     boolean isLevelOpen =
         !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
-    // An open level needs every founder. Only the preset waits for one that is down.
+    // An open level needs that of every founder. One that is down is worth a wait under the preset,
+    // or if other groups are likely to show its level.
+    boolean waitsForAbsent =
+        (strict || context.levels.own() >= MemberQueries.FEATURE_LEVEL) && group.ticks() < foundersDueAt;
     return group.ticks() < holdEndsAt
         && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL
-            || (isLevelOpen && (strict || members.members().stream().allMatch(this::isUp))));
+            || (isLevelOpen && (waitsForAbsent || members.members().stream().allMatch(this::isUp))));
   }
 
   private boolean isUp(Member member) {
@@ -214,6 +220,7 @@ public final class SettingsRecorder implements GroupPart {
       term = status.hardState().term();
       barrier = status.last().index();
       holdEndsAt = now + (long) HOLD_TIMEOUTS * context.options.electionTicks();
+      foundersDueAt = now + (long) ABSENT_FOUNDER_TIMEOUTS * context.options.electionTicks();
     }
     noteChanges(status);
     if (!MemberQueries.isAvailable(status)) {
@@ -254,7 +261,7 @@ public final class SettingsRecorder implements GroupPart {
     // The other members would misread their commands, or stop at them.
     held.removeIf(forwarded -> outliers.containsKey(forwarded.from()));
     byte[] entry =
-        mayDecide ? settings.entry(answers.values(), isComplete && !areShapesTooLarge) : null;
+        mayDecide ? settings.entry(answers.values(), isComplete, !areShapesTooLarge) : null;
     if (group.isOut() || (entry != null && !append(entry) && !isOverdue)) {
       return; // the next iteration tries again
     }

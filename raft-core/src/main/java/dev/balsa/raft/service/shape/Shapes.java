@@ -14,18 +14,19 @@ import org.jspecify.annotations.Nullable;
  * The shapes of a machine's three codecs. Immutable.
  *
  * @param version the application version above which parts were left out
+ * @param isProvisional whether only a majority has stated them, because a member was down
  */
 @NullMarked
-public record Shapes(int version, Shape commands, Shape results, Shape state) {
+public record Shapes(int version, boolean isProvisional, Shape commands, Shape results, Shape state) {
   /** No codec is derived. */
-  public static final Shapes NONE = new Shapes(0, Shape.OPAQUE, Shape.OPAQUE, Shape.OPAQUE);
+  public static final Shapes NONE = new Shapes(0, false, Shape.OPAQUE, Shape.OPAQUE, Shape.OPAQUE);
 
   /** Larger shapes are not recorded, because they travel in one message. */
   public static final int MAX_BYTES = 256 << 10;
 
   /** All that a binary knows, of any version. */
   public static Shapes of(Shape commands, Shape results, Shape state) {
-    return new Shapes(0, commands, results, state).at(Integer.MAX_VALUE);
+    return new Shapes(0, false, commands, results, state).at(Integer.MAX_VALUE);
   }
 
   /**
@@ -35,7 +36,11 @@ public record Shapes(int version, Shape commands, Shape results, Shape state) {
   public Shapes at(int inUse) {
     return roots().stream().allMatch(Shape.OPAQUE::equals)
         ? NONE
-        : new Shapes(inUse, commands.at(inUse), results.at(inUse), state.at(inUse));
+        : new Shapes(inUse, false, commands.at(inUse), results.at(inUse), state.at(inUse));
+  }
+
+  public Shapes provisional() {
+    return equals(NONE) ? NONE : new Shapes(version, true, commands, results, state);
   }
 
   /** Why a binary with these shapes must not run a group with those; null if it may. */
@@ -70,7 +75,7 @@ public record Shapes(int version, Shape commands, Shape results, Shape state) {
   public byte[] bytes() {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.writeInt(version);
+      out.writeInt(isProvisional ? -version : version);
       for (Shape root : roots()) {
         root.write(out);
       }
@@ -81,6 +86,7 @@ public record Shapes(int version, Shape commands, Shape results, Shape state) {
   }
 
   public static Shapes read(DataInputStream in) throws IOException {
-    return new Shapes(in.readInt(), Shape.read(in, 1), Shape.read(in, 1), Shape.read(in, 1));
+    int version = in.readInt();
+    return new Shapes(Math.abs(version), version < 0, Shape.read(in, 1), Shape.read(in, 1), Shape.read(in, 1));
   }
 }
