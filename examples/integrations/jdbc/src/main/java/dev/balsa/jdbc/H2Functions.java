@@ -67,10 +67,6 @@ final class H2Functions {
           "TRANSACTION_ID",
           "DISK_SPACE_USED",
           "ESTIMATED_ENVELOPE",
-          "DB_OBJECT_ID",
-          "DB_OBJECT_SQL",
-          "DB_OBJECT_SIZE",
-          "DB_OBJECT_TOTAL_SIZE",
           "FILE_READ",
           "FILE_WRITE",
           "CSVREAD",
@@ -125,7 +121,7 @@ final class H2Functions {
     for (int i = 0; i < text.size(); i++) {
       String name = text.name(i);
       String call = text.call(i);
-      if (LOCAL_FUNCTIONS.contains(call)) {
+      if (LOCAL_FUNCTIONS.contains(call) || call.startsWith("DB_OBJECT_")) {
         return call + "()";
       } else if (BY_LOCALE.contains(call)
           || (isDateFieldFunction(call)

@@ -84,10 +84,11 @@ record H2Violations(Sql sql, Schema schema) {
             index);
     List<String> columns =
         index.isEmpty() && !constraints.isEmpty()
-            ? columnsOf(constraints.get(0))
+            ? columnsOf(constraints.get(0), table)
             : sql.strings(
-                "SELECT table_name || '.' || column_name FROM information_schema.index_columns WHERE index_name = ? AND is_unique ORDER BY ordinal_position",
-                index);
+                "SELECT table_name || '.' || column_name FROM information_schema.index_columns WHERE index_name = ? AND table_name = ? AND is_unique ORDER BY ordinal_position",
+                index,
+                table);
     String key = columns.isEmpty() ? table : String.join(", ", columns);
     String name =
         Stream.concat(constraints.stream(), Stream.of(index))
@@ -97,17 +98,20 @@ record H2Violations(Sql sql, Schema schema) {
     return Violation.of(Violation.Kind.CONSTRAINT, name, "duplicate key in " + key);
   }
 
-  private List<String> columnsOf(String constraint) throws SQLException {
+  /** Generated names are unique only within one SQL schema. */
+  private List<String> columnsOf(String constraint, String table) throws SQLException {
     return sql.strings(
-        "SELECT table_name || '.' || column_name FROM information_schema.key_column_usage WHERE constraint_name = ? ORDER BY ordinal_position",
-        constraint);
+        "SELECT table_name || '.' || column_name FROM information_schema.key_column_usage WHERE constraint_name = ? AND table_name = ? ORDER BY ordinal_position",
+        constraint,
+        table);
   }
 
   /** From "name: PUBLIC.table FOREIGN KEY(columns) REFERENCES PUBLIC.parent(columns) (values)". */
   private Violation foreignKey(String subject) throws SQLException {
     String name = constraintName(subject);
     SqlText text = parse(subject);
-    String columns = String.join(", ", columnsOf(name));
+    String columns =
+        String.join(", ", columnsOf(name, text.spelling(text.find("FOREIGN", "KEY") - 1)));
     String parent = text.spelling(text.objectAt(text.find("REFERENCES") + 1));
     return Violation.of(
         Violation.Kind.FOREIGN_KEY,

@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -116,13 +117,33 @@ record Schema(SqlDatabase database, List<String> steps) {
     return views;
   }
 
-  /** They are stored in the log, so their computation must never change. */
+  /**
+   * They are stored in the log, so their computation must never change. The lowest bit is set if
+   * the step only adds something that older commands do not notice; a member that lacks the step
+   * has nothing else to judge it by.
+   */
   List<Long> fingerprints() {
     MessageDigest sha256 = sha256();
-    return steps.stream()
-        .map(step -> withoutSpace(step).getBytes(StandardCharsets.UTF_8))
-        .map(bytes -> ByteBuffer.wrap(sha256.digest(bytes)).getLong())
-        .toList();
+    List<Long> all = new ArrayList<>();
+    for (int step = 0; step < steps.size(); step++) {
+      byte[] text = withoutSpace(steps.get(step)).getBytes(StandardCharsets.UTF_8);
+      long hash = ByteBuffer.wrap(sha256.digest(text)).getLong();
+      all.add(statementsOf(step).stream().allMatch(Schema::onlyAdds) ? hash | 1 : hash & ~1L);
+    }
+    return List.copyOf(all);
+  }
+
+  static boolean onlyAdds(long fingerprint) {
+    return (fingerprint & 1) != 0;
+  }
+
+  private static boolean onlyAdds(SqlText statement) {
+    if (statement.has(0, "ALTER", "TABLE")) {
+      return statement.has(statement.objectAt(2) + 1, "ADD")
+          && !statement.containsAny("CONSTRAINT", "UNIQUE", "PRIMARY", "CHECK", "REFERENCES", "AS");
+    }
+    return statement.has(0, "COMMENT")
+        || (statement.has(0, "CREATE") && statement.isAny(1, "TABLE", "VIRTUAL", "VIEW", "INDEX"));
   }
 
   static MessageDigest sha256() {

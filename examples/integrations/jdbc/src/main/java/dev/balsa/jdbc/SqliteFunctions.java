@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.Function;
@@ -46,6 +47,11 @@ final class SqliteFunctions {
           "SQLITE_DBPAGE",
           "SQLITE_STMT",
           "DBSTAT");
+
+  /** Those that describe the file or the connection, and are no likely name of a column. */
+  private static final Pattern PRAGMA_TABLES =
+      Pattern.compile("PRAGMA_(\\w+_(LIST|COUNT|VERSION|SIZE|CHECK|OPTIONS)|JOURNAL_MODE)");
+
   private static final Set<String> DATE_FUNCTIONS =
       Set.of("DATE", "TIME", "DATETIME", "JULIANDAY", "UNIXEPOCH", "STRFTIME", "TIMEDIFF");
   private static final Map<String, String> KEYWORDS =
@@ -120,7 +126,9 @@ final class SqliteFunctions {
       } else if (LOCAL_TABLES.contains(name) || SqlDatabase.isInternal(name)) {
         return "the table " + name;
       } else if (name.startsWith("PRAGMA_")
-          && (text.isAny(i - 1, "FROM", "JOIN") || !text.call(i).isEmpty())) {
+          && (PRAGMA_TABLES.matcher(name).matches()
+              || text.isAny(i - 1, "FROM", "JOIN")
+              || !text.call(i).isEmpty())) {
         return "a PRAGMA table";
       } else if (DATE_FUNCTIONS.contains(text.call(i))
           && text.items(i + 1).stream().anyMatch(item -> ZONE_MODIFIERS.contains(item.string(0)))) {

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteException;
@@ -46,7 +47,9 @@ record SqliteViolations(Sql sql, Schema schema) {
         message.substring(message.contains("failed: ") ? message.indexOf("failed: ") + 8 : 0);
     return switch (error.getResultCode()) {
       case SQLITE_CONSTRAINT_UNIQUE, SQLITE_CONSTRAINT_PRIMARYKEY, SQLITE_CONSTRAINT_ROWID ->
-          duplicate(subject, statement);
+          subject.equals("constraint failed")
+              ? ofVirtualTable(statement)
+              : duplicate(subject, statement);
       case SQLITE_CONSTRAINT_NOTNULL -> constraint(subject, "NULL in " + subject);
       case SQLITE_CONSTRAINT_CHECK -> constraint(subject, "a CHECK constraint is false");
       case SQLITE_CONSTRAINT_FOREIGNKEY -> foreignKey(statement);
@@ -55,20 +58,40 @@ record SqliteViolations(Sql sql, Schema schema) {
           message.equals("FOREIGN KEY constraint failed")
               ? foreignKey(statement)
               : constraint(message, "raised by a trigger");
-      case SQLITE_CONSTRAINT, SQLITE_CONSTRAINT_VTAB ->
-          constraint(statement.writtenTable(), "a constraint of a virtual table");
+      case SQLITE_CONSTRAINT, SQLITE_CONSTRAINT_VTAB -> ofVirtualTable(statement);
       case SQLITE_CONSTRAINT_DATATYPE ->
           data(message.substring(message.lastIndexOf(' ') + 1), "wrong type");
       case SQLITE_MISMATCH -> data("wrong type", "a rowid or LIMIT must be an integer");
       case SQLITE_TOOBIG -> data("value too long", "");
       case SQLITE_ERROR ->
-          DATA_ERRORS.entrySet().stream()
-              .filter(known -> message.startsWith(known.getKey()))
-              .map(known -> data(known.getValue(), ""))
-              .findFirst()
-              .orElse(null);
+          isBadSearch(message, statement)
+              ? data("invalid pattern", "")
+              : DATA_ERRORS.entrySet().stream()
+                  .filter(known -> message.startsWith(known.getKey()))
+                  .map(known -> data(known.getValue(), ""))
+                  .findFirst()
+                  .orElse(null);
       default -> null;
     };
+  }
+
+  /** A full-text search for "a-b" reports a missing column, although the statement compiles. */
+  private boolean isBadSearch(String message, SqlText statement) throws SQLException {
+    if (!statement.containsAny("MATCH")
+        || Stream.of("no such column", "unknown special query", "malformed MATCH")
+            .noneMatch(message::startsWith)) {
+      return false;
+    }
+    try {
+      sql.connection().prepareStatement(statement.source).close();
+      return true;
+    } catch (SQLiteException e) {
+      return false;
+    }
+  }
+
+  private static Violation ofVirtualTable(SqlText statement) {
+    return constraint(statement.writtenTable(), "a constraint of a virtual table");
   }
 
   /** The driver puts SQLite's message in parentheses after its own. */

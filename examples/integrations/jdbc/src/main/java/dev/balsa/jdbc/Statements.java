@@ -60,6 +60,12 @@ final class Statements implements AutoCloseable {
   private final Journal journal;
   private final Map<String, Parsed> parsed = new HashMap<>();
   private final Set<String> warnings = new HashSet<>();
+  private final List<Long> ownSteps;
+
+  /** The statements that act alike on all members while the group has {@link #agreedSteps}. */
+  private final Set<String> unaffected = new HashSet<>();
+
+  private List<Long> agreedSteps = List.of();
   private @Nullable StrictMode strict;
   private long entryIndex;
   private boolean isInCommand;
@@ -84,6 +90,7 @@ final class Statements implements AutoCloseable {
     this.hasRunSteps = hasRunSteps;
     this.context = context;
     this.group = group;
+    this.ownSteps = schema.fingerprints();
     this.journal = new Journal(database, sql);
   }
 
@@ -253,11 +260,31 @@ final class Statements implements AutoCloseable {
       if (statement.localInput != null) {
         throw refuse(Violation.localInput(statement.localInput).detail());
       }
+      requireSameEffect(statement.text);
     } else if (statement.localInput != null || statement.usesClock) {
       warnOnce(
           "a command's statement uses "
               + (statement.usesClock ? "the clock" : statement.localInput)
               + ", which can differ between members");
+    }
+  }
+
+  /** Stops a member whose schema would make it differ without any violation. */
+  private void requireSameEffect(SqlText statement) {
+    List<Long> agreed = group.settings().schemaSteps();
+    if (agreed.equals(ownSteps)) {
+      return;
+    }
+    if (!agreed.equals(agreedSteps) || unaffected.size() >= MAX_CACHED) {
+      agreedSteps = agreed;
+      unaffected.clear();
+    }
+    if (!unaffected.contains(statement.source)) {
+      String doubt = new UnagreedSteps(schema, agreed).doubtAboutEffect(statement);
+      if (doubt != null) {
+        throw stop("cannot run " + statement.source, new IllegalStateException(doubt));
+      }
+      unaffected.add(statement.source);
     }
   }
 

@@ -111,6 +111,9 @@ final class StepRules {
                     || statement.containsAny("SELECT", "TRUNCATE"))))) {
       return "reads or changes rows, which differ because members run it at different log indexes; do that in a command with @Since";
     }
+    if (relations(old).contains(tableOfWritingTrigger(statement))) {
+      return "adds a trigger to an existing table, which members would fire from different log indexes on; do its writes in the commands of a new application version";
+    }
     String dropped = statement.has(0, "DROP") ? statement.name(statement.objectAt(2)) : "";
     boolean loosens =
         (statement.has(0, "ALTER")
@@ -136,7 +139,19 @@ final class StepRules {
             .anyMatch(other -> other.has(0, "DROP", "TABLE") && other.mentions(table));
   }
 
-  private static List<String> relations(List<SqlText> statements) {
+  /** Empty unless the statement creates a trigger that can do more than raise an error. */
+  static String tableOfWritingTrigger(SqlText statement) {
+    int body = statement.find("BEGIN"); // H2's triggers are Java
+    return !Schema.created(statement, "TRIGGER").isEmpty()
+            && (body < 0
+                || statement
+                    .slice(body, statement.size())
+                    .containsAny("INTO", "UPDATE", "DELETE", "IGNORE"))
+        ? statement.name(statement.objectAt(statement.find("ON") + 1))
+        : "";
+  }
+
+  static List<String> relations(List<SqlText> statements) {
     return statements.stream()
         .flatMap(other -> Stream.of(Schema.created(other, "TABLE"), Schema.created(other, "VIEW")))
         .filter(name -> !name.isEmpty())

@@ -9,8 +9,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a violation on this member is the same on all. Each member runs an appended step
- * at its own start, so the local schema can be ahead of the one that the log has recorded.
+ * Decides whether a statement or its violation on this member is the same on all. Each member runs
+ * an appended step at its own start, so the local schema can be ahead of the one that the log has
+ * recorded.
  */
 @NullMarked
 final class UnagreedSteps {
@@ -21,6 +22,49 @@ final class UnagreedSteps {
   UnagreedSteps(Schema local, List<Long> agreed) {
     this.local = local;
     this.agreed = agreed;
+  }
+
+  /** Why a statement that succeeds here might have another effect elsewhere; null if it cannot. */
+  @Nullable String doubtAboutEffect(SqlText statement) {
+    List<Long> own = local.fingerprints();
+    for (int step = 0; step < agreed.size(); step++) {
+      // Without a constraint that the others have, it would apply the commands that they reject.
+      if (step < own.size()
+          ? !own.get(step).equals(agreed.get(step))
+          : !Schema.onlyAdds(agreed.get(step))) {
+        return "this member has not run the schema step %s that the group has recorded; start it with the group's schema, or replace this replica"
+            .formatted(step + 1);
+      }
+    }
+    List<String> old = StepRules.relations(local.prefix(agreed.size()).statements());
+    for (int step = agreed.size(); step < own.size(); step++) {
+      for (SqlText change : local.statementsOf(step)) {
+        String relation = silentlyChanged(change, statement);
+        if (old.contains(relation) && statement.mentions(relation)) {
+          return "schema step %s, which the group had not recorded at this index, could change its effect; replace this replica"
+              .formatted(step + 1);
+        }
+      }
+    }
+    return null;
+  }
+
+  /** The table or view on which the step can change the statement without an error; or empty. */
+  private static String silentlyChanged(SqlText step, SqlText statement) {
+    boolean isWrite = statement.writeAt() >= 0;
+    if (step.has(0, "CREATE", "UNIQUE")) {
+      // These clauses resolve a conflict with any key.
+      boolean resolves =
+          statement.has(statement.writeAt(), "REPLACE")
+              || statement.isAny(statement.writeAt() + 2, "IGNORE", "REPLACE")
+              || statement.find("CONFLICT", "DO") >= 0;
+      return isWrite && resolves ? step.name(step.objectAt(step.find("ON") + 1)) : "";
+    } else if (step.has(0, "DROP", "VIEW")) {
+      return step.name(step.objectAt(2));
+    } else if (step.has(0, "CREATE", "OR")) {
+      return Schema.created(step, "VIEW");
+    }
+    return isWrite ? StepRules.tableOfWritingTrigger(step) : "";
   }
 
   /** Why other members might not find this violation; null if they all do. */

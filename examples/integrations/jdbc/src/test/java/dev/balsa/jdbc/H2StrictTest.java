@@ -11,6 +11,7 @@ import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.util.List;
 import java.util.Locale;
+import java.util.TimeZone;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -147,6 +148,47 @@ class H2StrictTest extends StrictContract {
           .hasMessageContaining("-Duser.language=en");
     } finally {
       Locale.setDefault(usual);
+    }
+  }
+
+  @Test
+  void namesAKeyWhoseGeneratedNameAnotherSqlSchemaHasToo() throws Exception {
+    Replica replica =
+        strict(
+            "CREATE SCHEMA s",
+            "CREATE TABLE s.a (k VARCHAR PRIMARY KEY)",
+            "CREATE TABLE b (x INT, y INT, PRIMARY KEY (x, y))",
+            "ALTER TABLE s.a ADD z INT");
+    assertThat(replica.write("INSERT INTO b VALUES (1, 2), (1, 2)"))
+        .isEqualTo(VIOLATED + "B.X, B.Y: duplicate key in B.X, B.Y");
+  }
+
+  @Test
+  void aMapperGetsTheSameDatesInEveryTimeZone() throws Exception {
+    Replica replica = strict();
+    RowMapper<String> mapper =
+        row ->
+            List.of(
+                    row.getDate(1).toLocalDate(),
+                    row.getTime(2).toLocalTime(),
+                    row.getTimestamp("t").toLocalDateTime(),
+                    row.getTimestamp(3).toInstant(),
+                    row.getObject(3))
+                .toString();
+    TimeZone usual = TimeZone.getDefault();
+    TimeZone.setDefault(TimeZone.getTimeZone("America/New_York"));
+    try {
+      assertThat(
+              replica.run(
+                  db ->
+                      db.query(
+                              "SELECT DATE '2030-01-02', TIME '12:00:00', TIMESTAMP '2030-01-02 12:00:00' AS t",
+                              mapper)
+                          .get(0)))
+          .isEqualTo(
+              "[2030-01-02, 12:00, 2030-01-02T12:00, 2030-01-02T12:00:00Z, 2030-01-02 12:00:00.0]");
+    } finally {
+      TimeZone.setDefault(usual);
     }
   }
 }

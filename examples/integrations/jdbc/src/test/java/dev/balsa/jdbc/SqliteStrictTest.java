@@ -241,4 +241,38 @@ class SqliteStrictTest extends StrictContract {
         .hasCauseInstanceOf(CorruptDataException.class);
     assertThat(replica.context.reported()).singleElement().isInstanceOf(CorruptDataException.class);
   }
+
+  @Test
+  void anUnrecordedKeyOrTriggerDoesNotChangeAWriteSilently() throws Exception {
+    for (String step :
+        List.of(
+            "CREATE UNIQUE INDEX one ON k (n)",
+            "CREATE TRIGGER copy AFTER INSERT ON k BEGIN INSERT INTO t (name) VALUES (new.n); END")) {
+      Replica replica = keep(strict(TABLE, "CREATE TABLE k (n)").restart(step));
+      assertThat(replica.write("INSERT OR IGNORE INTO t VALUES (1, 'a')")).isEqualTo("1");
+      assertThatThrownBy(() -> replica.write("INSERT OR IGNORE INTO k VALUES (1), (1)"))
+          .hasMessageContaining("could change its effect");
+    }
+  }
+
+  @Test
+  void refusesPragmaTablesWhereverTheyStand() throws Exception {
+    Replica replica = strict("CREATE TABLE h (pragma_header)");
+    assertThat(replica.select("SELECT page_count FROM h, pragma_page_count")).startsWith(REFUSED);
+    assertThat(replica.select("SELECT file FROM main.pragma_database_list")).startsWith(REFUSED);
+    assertThat(replica.select("SELECT pragma_header FROM h")).isEmpty();
+  }
+
+  @Test
+  void aMalformedFullTextSearchRejectsItsCommand() throws Exception {
+    Replica replica =
+        strict("CREATE VIRTUAL TABLE f USING fts5(body)", "INSERT INTO f VALUES ('a')");
+    for (String search : List.of("a-b", "*", "")) {
+      assertThat(replica.select("SELECT body FROM f WHERE f MATCH ?", search))
+          .isEqualTo(VIOLATED + "invalid pattern");
+    }
+    assertThat(replica.write("INSERT INTO f (rowid) VALUES (1)")).startsWith(VIOLATED + "F: ");
+    assertThatThrownBy(() -> replica.select("SELECT absent FROM f WHERE f MATCH 'a'"))
+        .hasMessageContaining("no such column");
+  }
 }

@@ -223,6 +223,38 @@ abstract class StrictContract {
   }
 
   @Test
+  void aMemberWithoutARecordedConstraintDoesNotApplyWhatTheOthersReject() throws Exception {
+    String loose = "CREATE TABLE t (id BIGINT, name VARCHAR(9))";
+    for (Replica others :
+        List.of(open(false, TABLE), open(false, loose, "CREATE UNIQUE INDEX one ON t (name)"))) {
+      Replica wiped = open(false, loose);
+      wiped.batch(others.settings(true));
+      assertThatThrownBy(() -> wiped.write(INSERT, 1, "a"))
+          .hasMessageContaining("has not run the schema step");
+    }
+    Replica rolledBack = open(false, loose);
+    rolledBack.batch(
+        open(false, loose, "ALTER TABLE t ADD note INT", "CREATE INDEX i ON t (note)")
+            .settings(true));
+    assertThat(rolledBack.write(INSERT, 1, "a")).isEqualTo("1");
+  }
+
+  @Test
+  void aCommandDoesNotReadAViewThatOnlyThisMemberHasRedefined() throws Exception {
+    Replica replica =
+        keep(
+            strict(TABLE, "CREATE VIEW v AS SELECT 1 AS n")
+                .restart("DROP VIEW v; CREATE VIEW v AS SELECT 2 AS n"));
+    assertThat(replica.write(INSERT, 1, "a")).isEqualTo("1");
+    assertThat(replica.rows("SELECT n FROM v")).containsExactly("2");
+    assertThatThrownBy(() -> replica.select("SELECT n FROM v"))
+        .hasMessageContaining("schema step 3");
+    replica.index = replica.reopenAfterFailure();
+    replica.batch(replica.settings(true));
+    assertThat(replica.select("SELECT n FROM v")).isEqualTo("2");
+  }
+
+  @Test
   void theClockIsTheReplicatedTimeAlsoInDefaultsAndViewsAndWhenWritesAreRepeated()
       throws Exception {
     Replica replica =
@@ -323,6 +355,8 @@ abstract class StrictContract {
         List.of(
             "DROP INDEX one",
             "UPDATE t SET name = 'x'",
+            "CREATE TRIGGER audit AFTER INSERT ON t "
+                + (database.isH2() ? "CALL 'Audit'" : "BEGIN DELETE FROM t; END"),
             "DROP TABLE t; CREATE TABLE t (id INT)",
             "CREATE TABLE u AS SELECT * FROM t")) {
       Replica replica = open(true, TABLE, "CREATE UNIQUE INDEX one ON t (id, name)");
