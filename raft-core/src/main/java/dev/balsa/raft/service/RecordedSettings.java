@@ -143,7 +143,8 @@ final class RecordedSettings implements MachineControl.Settings {
   }
 
   @Override
-  public byte @Nullable [] entry(Collection<byte[]> statements, boolean isComplete, boolean includesShapes) {
+  public byte @Nullable [] entry(
+      Collection<byte[]> statements, boolean isComplete, boolean includesShapes) {
     List<Operation.Settings> all =
         statements.stream().map(RecordedSettings::parse).filter(Objects::nonNull).toList();
     if (all.isEmpty() || all.size() < statements.size()) {

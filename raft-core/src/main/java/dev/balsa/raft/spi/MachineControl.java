@@ -83,7 +83,8 @@ public interface MachineControl {
      *
      * @param isComplete whether they are those of all members, and not only of a majority
      */
-    byte @Nullable [] entry(Collection<byte[]> statements, boolean isComplete, boolean includesShapes);
+    byte @Nullable [] entry(
+        Collection<byte[]> statements, boolean isComplete, boolean includesShapes);
 
     /**
      * If no shapes are recorded for the version in use: the members whose records conflict with

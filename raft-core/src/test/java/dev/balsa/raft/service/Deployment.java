@@ -172,7 +172,8 @@ final class Deployment {
 
   /** Delays all later messages, in order. */
   void slowDown(long oneWayMillis) {
-    network.intercept((message, delivery) -> delayed.add(Map.entry(millis + oneWayMillis, delivery)));
+    network.intercept(
+        (message, delivery) -> delayed.add(Map.entry(millis + oneWayMillis, delivery)));
   }
 
   private void settle() {

@@ -125,4 +125,14 @@ class GroupSettingsTest {
     IDS.forEach(id -> group.start(id, id == 1 ? PLAIN.strict(7L, 8L) : STRICT));
     assertThat(group.propose(1, "a")).isEqualTo("true [7]");
   }
+
+  @Test
+  void afterAllMembersRestartWithANewStepTheFirstCommandsRunUnderIt() {
+    Deployment group = Deployment.of(STRICT);
+    group.propose(1, "a");
+    IDS.forEach(group::crash);
+    IDS.forEach(id -> group.start(id, PLAIN.strict(7L, 8L)));
+    var early = IDS.stream().map(id -> group.client(id).propose("b")).toList();
+    early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7, 8]"));
+  }
 }

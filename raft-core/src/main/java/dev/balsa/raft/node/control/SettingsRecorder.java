@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Only a leader whose own statement differs from the recorded settings polls the members: when
  * it is elected, when the configuration or version changes, when a follower reports a difference,
- * and otherwise at growing intervals. Polls do not wake a sleeping group. In a new group, commands
- * wait for the first poll.
+ * and otherwise at growing intervals. Polls do not wake a sleeping group. In a new group, and in
+ * one whose members have all just started, commands wait for the first poll.
  *
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
@@ -80,6 +80,9 @@ public final class SettingsRecorder implements GroupPart {
   private boolean holdsOwn;
   private long holdEndsAt;
   private long foundersDueAt;
+
+  /** Whether the group has had no leader that accepted commands since this member started. */
+  private boolean isStarting = true;
 
   private boolean leads;
   private long term = -1;
@@ -138,7 +141,7 @@ public final class SettingsRecorder implements GroupPart {
     pauseTimeouts = 1;
   }
 
-  // ---------------------------------------------------------------- a new group's commands
+  // ---------------------------------------------------------------- the first commands
 
   private @Nullable Refusal beforeProposal() {
     if (!mustHold()) {
@@ -165,7 +168,7 @@ public final class SettingsRecorder implements GroupPart {
 
   /** A command that came first would run without strict mode, and be replayed unchecked. */
   private boolean mustHold() {
-    if (!settings.isNewGroup() || !settings.wantsChange(strict)) {
+    if (!(isStarting || settings.isNewGroup()) || !settings.wantsChange(strict)) {
       return false;
     }
     Status status = core.status();
@@ -174,15 +177,25 @@ public final class SettingsRecorder implements GroupPart {
     }
     advance(status);
     Membership members = status.membership();
+    if (!settings.isNewGroup()) {
+      // All members may have a new schema step, under which a violation would halt them all.
+      isStarting =
+          group.ticks() < Math.min(holdEndsAt, foundersDueAt)
+              && members.featureLevel() >= MemberQueries.FEATURE_LEVEL
+              && members.members().stream().allMatch(this::isUp);
+      return isStarting;
+    }
     boolean isLevelOpen =
         !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
     // An open level needs that of every founder. One that is down is worth a wait under the preset,
     // or if other groups are likely to show its level.
     boolean waitsForAbsent =
-        (strict || context.levels.own() >= MemberQueries.FEATURE_LEVEL) && group.ticks() < foundersDueAt;
+        (strict || context.levels.own() >= MemberQueries.FEATURE_LEVEL)
+            && group.ticks() < foundersDueAt;
     return group.ticks() < holdEndsAt
         && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL
-            || (isLevelOpen && (waitsForAbsent || members.members().stream().allMatch(this::isUp))));
+            || (isLevelOpen
+                && (waitsForAbsent || members.members().stream().allMatch(this::isUp))));
   }
 
   private boolean isUp(Member member) {
@@ -317,6 +330,7 @@ public final class SettingsRecorder implements GroupPart {
   @Override
   public void onSoftState(SoftState before, SoftState now) {
     leads = now.role() == RoleType.LEADER;
+    isStarting &= leads || now.leader() == 0;
     reportedTerm = -1;
     dueAt = 0;
   }

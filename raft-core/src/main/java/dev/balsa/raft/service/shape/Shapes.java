@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param isProvisional whether only a majority has stated them, because a member was down
  */
 @NullMarked
-public record Shapes(int version, boolean isProvisional, Shape commands, Shape results, Shape state) {
+public record Shapes(
+    int version, boolean isProvisional, Shape commands, Shape results, Shape state) {
   /** No codec is derived. */
   public static final Shapes NONE = new Shapes(0, false, Shape.OPAQUE, Shape.OPAQUE, Shape.OPAQUE);
 
@@ -87,6 +88,7 @@ public record Shapes(int version, boolean isProvisional, Shape commands, Shape r
 
   public static Shapes read(DataInputStream in) throws IOException {
     int version = in.readInt();
-    return new Shapes(Math.abs(version), version < 0, Shape.read(in, 1), Shape.read(in, 1), Shape.read(in, 1));
+    return new Shapes(
+        Math.abs(version), version < 0, Shape.read(in, 1), Shape.read(in, 1), Shape.read(in, 1));
   }
 }
