@@ -135,4 +135,13 @@ class GroupSettingsTest {
     var early = IDS.stream().map(id -> group.client(id).propose("b")).toList();
     early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7, 8]"));
   }
+
+  @Test
+  void aGroupThatIsFoundedOnRestoredDataIsStrictFromItsFirstCommand() {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, STRICT));
+    group.machines.values().forEach(machine -> machine.control.settings.onState());
+    var early = IDS.stream().map(id -> group.client(id).propose("a")).toList();
+    early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
+  }
 }

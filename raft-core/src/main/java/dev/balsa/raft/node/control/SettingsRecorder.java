@@ -177,16 +177,16 @@ public final class SettingsRecorder implements GroupPart {
     }
     advance(status);
     Membership members = status.membership();
+    boolean isLevelOpen =
+        !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
     if (!settings.isNewGroup()) {
       // All members may have a new schema step, under which a violation would halt them all.
       isStarting =
           group.ticks() < Math.min(holdEndsAt, foundersDueAt)
-              && members.featureLevel() >= MemberQueries.FEATURE_LEVEL
+              && (members.featureLevel() >= MemberQueries.FEATURE_LEVEL || isLevelOpen)
               && members.members().stream().allMatch(this::isUp);
       return isStarting;
     }
-    boolean isLevelOpen =
-        !LevelsInUse.isDecided(members) || (members.featureLevel() == 0 && !members.isBound());
     // An open level needs that of every founder. One that is down is worth a wait under the preset,
     // or if other groups are likely to show its level.
     boolean waitsForAbsent =
