@@ -681,6 +681,16 @@ public final class RaftNode<R> implements AutoCloseable {
   }
 
   /**
+   * Lets a node from {@link #builder} {@linkplain #haltedEntry halt} without the option {@code
+   * strict}. Otherwise it stops when its state machine throws, and the entry cannot be skipped. A
+   * halted node keeps its threads, port and directory until it is closed, although {@link
+   * #terminated} fails. Has no effect on a node of a {@link RaftHost}. For any thread.
+   */
+  public void allowHalt() {
+    context.state.allowsHalt = true;
+  }
+
+  /**
    * Whether this replica is reopening its database after a {@link
    * dev.balsa.raft.spi.TransientStorageException}, or replaying the log after that or after a skip.
    * It is {@code RUNNING} meanwhile, and refuses proposals and reads with {@code RESTORING}.

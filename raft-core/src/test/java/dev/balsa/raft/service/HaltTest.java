@@ -379,8 +379,35 @@ class HaltTest {
     assertThat(group.failureOf(group.host(leader).terminated())).hasMessageContaining("amount -3");
   }
 
+  private static RaftNode<Applied<Long>> single(Total machine, NodeListener listener)
+      throws Exception {
+    RaftNode<Applied<Long>> node =
+        RaftNode.<Applied<Long>>builder()
+            .self(1)
+            .storage(TestCluster.disk(1, 100))
+            .transport(MemoryNetwork.synchronous().transport("m1"))
+            .bootstrap(Members.none().and(1, "m1", ""))
+            .stateMachine(machine)
+            .listener(listener)
+            .start();
+    node.propose(plain(5)).get(1, TimeUnit.MINUTES);
+    node.raiseFeatureLevel().get(1, TimeUnit.MINUTES);
+    return node;
+  }
+
   @Test
-  void nodeWithoutThePresetReportsItsEndAndCanStillSkip() throws Exception {
+  void nodeWithoutThePresetStops() throws Exception {
+    try (RaftNode<Applied<Long>> node = single(new Fragile.InMemory(false), NodeListener.NONE)) {
+      var unused = node.propose(plain(-3));
+
+      assertThat(node.terminated().handle((none, cause) -> cause).get(1, TimeUnit.MINUTES))
+          .hasMessageContaining("amount -3");
+      assertThat(node.haltedEntry()).isEmpty();
+    }
+  }
+
+  @Test
+  void nodeThatMayHaltReportsItsEndAndCanStillSkip() throws Exception {
     Fragile.InMemory machine = new Fragile.InMemory(false);
     CompletableFuture<Throwable> fatal = new CompletableFuture<>();
     CompletableFuture<Long> resumed = new CompletableFuture<>();
@@ -396,18 +423,9 @@ class HaltTest {
             resumed.complete(id);
           }
         };
-    try (RaftNode<Applied<Long>> node =
-        RaftNode.<Applied<Long>>builder()
-            .self(1)
-            .storage(TestCluster.disk(1, 100))
-            .transport(MemoryNetwork.synchronous().transport("m1"))
-            .bootstrap(Members.none().and(1, "m1", ""))
-            .stateMachine(machine)
-            .listener(listener)
-            .start()) {
+    try (RaftNode<Applied<Long>> node = single(machine, listener)) {
+      node.allowHalt();
       CompletableFuture<Throwable> end = node.terminated().handle((none, cause) -> cause);
-      node.propose(plain(5)).get(1, TimeUnit.MINUTES);
-      node.raiseFeatureLevel().get(1, TimeUnit.MINUTES);
       var unused = node.propose(plain(-3));
 
       assertThat(end.get(1, TimeUnit.MINUTES)).hasMessageContaining("amount -3");

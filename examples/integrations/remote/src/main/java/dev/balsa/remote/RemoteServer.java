@@ -223,7 +223,8 @@ public final class RemoteServer implements AutoCloseable {
     }
 
     /**
-     * Opens the port.
+     * Opens the port. With an {@link #authorizer} other than the default, it also calls {@link
+     * RaftNode#allowHalt}, so that an administrator can skip a failed command.
      *
      * @throws IllegalArgumentException if both TLS and plaintext are set, or neither is beyond
      *     loopback
@@ -262,7 +263,11 @@ public final class RemoteServer implements AutoCloseable {
         server.addService(new DataService(calls, access, inFlight, maxMessageBytes, loops));
       }
       try {
-        return new RemoteServer(server.build().start(), loops, inFlight, given.getHostString());
+        Server started = server.build().start();
+        if (!authorizer.equals(Authorizer.NO_ADMINS)) {
+          groups.node(0).allowHalt();
+        }
+        return new RemoteServer(started, loops, inFlight, given.getHostString());
       } catch (IOException | RuntimeException e) {
         var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         throw new IOException(

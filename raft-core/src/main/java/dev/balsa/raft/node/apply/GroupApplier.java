@@ -264,7 +264,11 @@ public final class GroupApplier<R> {
 
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */
   void apply(List<Entry> entries, Proposal<R>[] awaited) {
-    if (given == 0 && durable == null && health.canHalt() && skipper() != null) {
+    // A single node may be allowed to halt later.
+    if (given == 0
+        && durable == null
+        && (health.canHalt() || context.state.isSingleNode)
+        && skipper() != null) {
       loader.keepInitialState();
     }
     given = entries.get(entries.size() - 1).index();

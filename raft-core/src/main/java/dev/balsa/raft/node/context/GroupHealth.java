@@ -157,13 +157,14 @@ public final class GroupHealth {
 
   /**
    * Whether a halt is possible on this host. A promise needs a stored directory state. And a
-   * program without the option strict may wait for its host to end with the last group.
+   * program without the option strict may rely on its host to end with the last group, and to
+   * release its threads, port and directory.
    */
   public boolean canHalt() {
     return context.directory.isStored()
         && (context.options.strict()
             || context.state.outlivesGroups
-            || context.state.isSingleNode
+            || (context.state.isSingleNode && context.state.allowsHalt)
             || suspension.halt() != null
             || context.state.healthyGroups.get() > 1);
   }

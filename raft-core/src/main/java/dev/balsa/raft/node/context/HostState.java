@@ -38,6 +38,9 @@ public final class HostState {
   /** The host belongs to one {@code RaftNode}, and its user does not see it. */
   public volatile boolean isSingleNode;
 
+  /** Its program has asked for a halt in place of the failure that would stop this node. */
+  public volatile boolean allowsHalt;
+
   /** Whether the log has said that a group runs below the newest feature level. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
 
