@@ -232,6 +232,18 @@ class HaltTest {
     assertThat(group.leader()).isEqualTo(3);
   }
 
+  @Test
+  void earlyRefusalDoesNotBlameAMemberWhoseAnswerIsOnItsWay() {
+    fixed.add(3L);
+    start(false);
+    propose(-3);
+    group.network.cut(2, 1);
+
+    assertThat(group.failureOf(skip(1)))
+        .hasMessageContaining("member 3 has applied it")
+        .hasMessageNotContaining("member 2");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void memberThatWasLeftOutLosesTheEntry(boolean isDurable) {

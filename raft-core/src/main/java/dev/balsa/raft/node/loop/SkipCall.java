@@ -94,20 +94,23 @@ final class SkipCall {
     SkipAnswer wanted = round == Kind.ASK ? SkipAnswer.NOT_APPLIED : SkipAnswer.PROMISED;
     Set<Long> agreed = new TreeSet<>();
     List<String> obstacles = new ArrayList<>();
-    boolean isRefused = false;
+    boolean isWaiting = false;
     for (Member member : members.members()) {
       SkipAnswer answer = SkipQuestion.decodeAnswer(query.answers.get(member.id()));
       if (answer == wanted) {
         agreed.add(member.id());
       } else if (!without.contains(member.id())) {
-        isRefused |= answer != null;
-        obstacles.add("member " + MemberId.text(member.id()) + " " + describe(answer));
+        if (answer == null && now < deadline) {
+          isWaiting = true; // not named yet, or the operator might leave out a healthy member
+        } else {
+          obstacles.add("member " + MemberId.text(member.id()) + " " + describe(answer));
+        }
       }
     }
     // Without a quorum of promises, most replicas could have to be reinstalled from a minority.
-    if (obstacles.isEmpty() && isQuorum(members, agreed)) {
+    if (obstacles.isEmpty() && !isWaiting && isQuorum(members, agreed)) {
       begin(round == Kind.ASK ? Kind.PROMISE : Kind.DECIDE, now);
-    } else if (isRefused || now >= deadline) {
+    } else if (!obstacles.isEmpty() || now >= deadline) {
       problem =
           !MemberQueries.isAvailable(status)
               ? "a membership change is in progress; try again"
