@@ -91,7 +91,7 @@ public interface Codec<T> {
     if (description.length == 0) {
       return Optional.empty();
     }
-    Shapes theirs = Shapes.read(new DataInputStream(new ArrayStreams.Input(description)));
+    Shapes theirs = Shapes.read(new DataInputStream(new Encoding.Input(description)));
     return Optional.ofNullable(DerivedCodecs.shapeOf(this).misreading(theirs.commands()));
   }
 
@@ -101,7 +101,7 @@ public interface Codec<T> {
    * @throws IOException if they are malformed, too few or too many
    */
   default T decode(byte[] bytes) throws IOException {
-    DataInputStream in = new DataInputStream(new ArrayStreams.Input(bytes));
+    DataInputStream in = new DataInputStream(new Encoding.Input(bytes));
     T value;
     try {
       value = Objects.requireNonNull(read(in), "the codec returned null");

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /** The primitives that codecs, log entries and session rows share. */
@@ -41,7 +45,7 @@ final class Encoding {
   }
 
   static byte[] bytes(Content content) {
-    ArrayStreams.Output bytes = new ArrayStreams.Output();
+    Output bytes = new Output();
     try {
       content.writeTo(new DataOutputStream(bytes));
     } catch (IOException e) {
@@ -101,6 +105,66 @@ final class Encoding {
       throw new IOException(
           "%s has format version %s, but this release reads version %s; a newer release or an untyped state machine wrote it"
               .formatted(what, version, supported));
+    }
+  }
+
+  /** This and {@link Output} are for one thread. The JDK's streams take a lock for each byte. */
+  @SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
+  static final class Input extends ByteArrayInputStream {
+    Input(byte[] bytes) {
+      super(bytes);
+    }
+
+    @Override
+    public int read() {
+      return pos < count ? buf[pos++] & 0xff : -1;
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) {
+      Objects.checkFromIndexSize(offset, length, into.length);
+      if (pos >= count) {
+        return -1;
+      }
+      int taken = Math.min(length, count - pos);
+      System.arraycopy(buf, pos, into, offset, taken);
+      pos += taken;
+      return taken;
+    }
+
+    @Override
+    public int available() {
+      return count - pos;
+    }
+  }
+
+  static final class Output extends OutputStream {
+    private byte[] bytes = new byte[32];
+    private int count;
+
+    @Override
+    public void write(int value) {
+      reserve(1);
+      bytes[count++] = (byte) value;
+    }
+
+    @Override
+    public void write(byte[] from, int offset, int length) {
+      Objects.checkFromIndexSize(offset, length, from.length);
+      reserve(length);
+      System.arraycopy(from, offset, bytes, count, length);
+      count += length;
+    }
+
+    private void reserve(int length) {
+      if (length > bytes.length - count) {
+        bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(count, length), 2 * bytes.length));
+      }
+    }
+
+    /** Needs no copy if a long write came last. */
+    byte[] finish() {
+      return count == bytes.length ? bytes : Arrays.copyOf(bytes, count);
     }
   }
 }

@@ -268,7 +268,7 @@ final class SessionTable<R> {
   private Applied<R> cachedResult(byte[] row, long firstIndex, long index) throws IOException {
     if (longAt(row, AFTER_TIME) < 0 && row[RESULT] == REJECTION) {
       byte[] stored = Arrays.copyOfRange(row, RESULT + 1, row.length);
-      DataInputStream in = new DataInputStream(new ArrayStreams.Input(stored));
+      DataInputStream in = new DataInputStream(new Encoding.Input(stored));
       return Applied.rejected(RejectedException.readResult(in), firstIndex, clock());
     }
     if (longAt(row, AFTER_TIME) < 0) {

@@ -44,7 +44,9 @@ class NodeOptionsTest {
           23,
           24,
           true,
-          25);
+          25,
+          true,
+          Duration.ofMinutes(26));
 
   @Test
   void aBuilderStartsFromAllOfThem() throws Exception {
