@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.filter.JavadocLikePackageFilter;
 import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiChangeStatus;
@@ -18,12 +19,16 @@ import japicmp.model.JApiParameter;
 import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -54,8 +59,87 @@ class ApiCompatibilityIT {
     assertThat(module(current).name()).isEqualTo(module(released).name());
     assertThat(exports(current)).as("packages that %s exports", artifact).containsAll(exported);
 
+    assertCompatible(
+        compare(released, release.libraries(), current, Build.CURRENT.libraries(), exported),
+        exported,
+        artifact + " since " + release);
+  }
+
+  static Stream<Arguments> integrations() {
+    return Build.releasesSinceLevel2()
+        .flatMap(
+            release ->
+                Stream.of("remote", "admin", "jdbc", "rocksdb", "micrometer", "spring-boot-starter")
+                    .map(name -> Arguments.of(release, name)));
+  }
+
+  /** An integration has no module descriptor. Its API is one package. */
+  @ParameterizedTest
+  @MethodSource("integrations")
+  void integrationsAreCompatible(Build release, String name) throws IOException {
+    List<Path> released = release.integration(name);
+    List<Path> current = Build.CURRENT.integration(name);
+    Set<String> api = Set.of("dev.balsa." + name.replace("-boot-starter", ""));
+    assertThat(module(current.get(0)).name()).isEqualTo(module(released.get(0)).name());
+    assertCompatible(
+        compare(released.get(0), released, current.get(0), current, api),
+        api,
+        name + " since " + release);
+  }
+
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_2)
+  void springPropertiesRemain(Build release) throws IOException {
+    assertThat(properties(Build.CURRENT)).containsAll(properties(release)).contains("balsa.id");
+  }
+
+  private static List<String> properties(Build build) throws IOException {
+    String metadata =
+        entry(build, "spring-boot-starter", "META-INF/spring-configuration-metadata.json");
+    return Pattern.compile("\"name\": *\"([^\"]+)\"")
+        .matcher(metadata)
+        .results()
+        .map(name -> name.group(1))
+        .toList();
+  }
+
+  /** Clients in other languages are generated from this file. */
+  @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_2)
+  void theRemoteProtocolKeepsItsCallsAndFields(Build release) throws IOException {
+    assertThat(declarations(Build.CURRENT))
+        .containsAll(declarations(release))
+        .contains("message Request: int64 shard = 2");
+  }
+
+  /** Each statement of the schema, after the blocks that it is in. */
+  private static List<String> declarations(Build build) throws IOException {
+    String schema = entry(build, "remote", "balsa_remote.proto").replaceAll("//.*", "");
+    List<String> blocks = new ArrayList<>();
+    List<String> all = new ArrayList<>();
+    Matcher token = Pattern.compile("([^{};]*)([{};])").matcher(schema);
+    while (token.find()) {
+      String text = token.group(1).strip().replaceAll("\\s+", " ");
+      switch (token.group(2)) {
+        case "{" -> blocks.add(text);
+        case "}" -> blocks.remove(blocks.size() - 1);
+        default -> all.add(String.join(", ", blocks) + ": " + text);
+      }
+    }
+    return all;
+  }
+
+  private static String entry(Build build, String integration, String name) throws IOException {
+    try (ZipFile jar = new ZipFile(build.integration(integration).get(0).toFile())) {
+      return new String(
+          jar.getInputStream(jar.getEntry(name)).readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  private static void assertCompatible(
+      List<JApiClass> compared, Set<String> exported, String what) {
     List<JApiClass> types =
-        compare(release, released, current).stream()
+        compared.stream()
             .filter(type -> type.getChangeStatus() != JApiChangeStatus.NEW)
             .filter(type -> exported.contains(packageOf(type)) && !wasHidden(type))
             .toList();
@@ -63,18 +147,24 @@ class ApiCompatibilityIT {
         .as("packages compared")
         .hasSameElementsAs(exported);
     assertThat(types.stream().flatMap(type -> breaks(type).stream()))
-        .as("incompatible changes in %s since %s; see docs/compatibility.md", artifact, release)
+        .as("incompatible changes in %s; see docs/compatibility.md", what)
         .isEmpty();
   }
 
-  private static List<JApiClass> compare(Build release, Path released, Path current)
-      throws IOException {
+  private static List<JApiClass> compare(
+      Path released,
+      List<Path> releasedPath,
+      Path current,
+      List<Path> currentPath,
+      Set<String> packages) {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.setNoAnnotations(true);
     options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-    options.setOldClassPath(release.libraries().stream().map(Path::toString).toList());
-    options.setNewClassPath(Build.CURRENT.libraries().stream().map(Path::toString).toList());
+    options.setOldClassPath(releasedPath.stream().map(Path::toString).toList());
+    options.setNewClassPath(currentPath.stream().map(Path::toString).toList());
+    packages.forEach(
+        name -> options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true)));
     return new JarArchiveComparator(options)
         .compare(
             new JApiCmpArchive(released.toFile(), "released"),

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 enum Build {
   RELEASE_8B1A292("8b1a292", 0),
   RELEASE_C2F0D16D("c2f0d16", 1),
+  RELEASE_1A2188A8("1a2188a", 2),
   CURRENT("", RaftHost.supportedFeatureLevel());
 
   /** For {@code @MethodSource}. */
@@ -28,6 +29,10 @@ enum Build {
   /** For {@code @MethodSource}: the releases with sessions, durable machines and deletion. */
   static final String RELEASES_SINCE_LEVEL_1 =
       "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel1";
+
+  /** For {@code @MethodSource}: the releases with shards and the integrations. */
+  static final String RELEASES_SINCE_LEVEL_2 =
+      "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel2";
 
   private final String directory;
   private final int featureLevel;
@@ -43,6 +48,10 @@ enum Build {
 
   static Stream<Build> releasesSinceLevel1() {
     return releases().filter(release -> release.featureLevel >= 1);
+  }
+
+  static Stream<Build> releasesSinceLevel2() {
+    return releases().filter(release -> release.featureLevel >= 2);
   }
 
   /** The highest level that this build supports, which a cluster that it founds reaches. */
@@ -85,13 +94,33 @@ enum Build {
     return target + "/main/*" + File.pathSeparator + target + "/lib/*";
   }
 
-  private static String[] java(String classPath, String main, String... arguments) {
+  static String[] java(String classPath, String main, String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"));
     command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "-cp", classPath, main));
     command.addAll(List.of(arguments));
     return command.toArray(String[]::new);
+  }
+
+  /** The jar of a module of {@code examples/integrations}, then those that its tests need. */
+  List<Path> integration(String name) throws IOException {
+    Path target = root().resolve("examples/integrations").resolve(name).resolve("target");
+    Path directory = Files.isDirectory(target.resolve("main")) ? target.resolve("main") : target;
+    List<Path> jars = new ArrayList<>();
+    try (Stream<Path> files = Files.list(directory)) {
+      files
+          .filter(file -> file.getFileName().toString().matches("balsa-.*(\\d|SNAPSHOT)\\.jar"))
+          .forEach(jars::add);
+    }
+    assertThat(jars).as("jars in %s; 'mvn clean' removes old ones", directory).hasSize(1);
+    if (name.equals("remote")) {
+      jars.addAll(libraries()); // its jar contains its other dependencies
+      return jars;
+    }
+    String dependencies = Files.readString(target.resolve("class-path.txt")).strip();
+    Stream.of(dependencies.split(File.pathSeparator)).map(Path::of).forEach(jars::add);
+    return jars;
   }
 
   /** The jars of the libraries, the simulator and the checker, and of their dependencies. */

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * One process of {@link ServiceProgram}, which may be started with a different build each time.
+ * One process of {@link ServiceProgram} or a program like it, which may be started with a different
+ * build each time.
  *
  * <p><b>Threads.</b> Requests may come from any thread; the test's thread starts and stops it.
  */
@@ -59,11 +61,16 @@ final class ServiceMember {
 
   /** Returns when the host has started its stored groups. */
   void start(Build with) throws IOException {
+    start(with, arguments -> with.program(ServiceProgram.class, arguments));
+  }
+
+  /** Starts another program; {@code command} makes its command line from the usual arguments. */
+  void start(Build with, UnaryOperator<String[]> command) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("serve", directory.toString(), "" + id));
     arguments.addAll(addresses);
     build = with;
     process =
-        new ProcessBuilder(with.program(ServiceProgram.class, arguments.toArray(String[]::new)))
+        new ProcessBuilder(command.apply(arguments.toArray(String[]::new)))
             .redirectError(Redirect.appendTo(log().toFile()))
             .start();
     assertThat(exchange(process, "groups")).as(this::describe).isNotNull();

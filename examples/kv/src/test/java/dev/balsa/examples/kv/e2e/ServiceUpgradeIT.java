@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Upgrades three hosts of a release one by one under load, and rolls them back. They run sessions
@@ -42,8 +42,9 @@ class ServiceUpgradeIT {
     members.forEach(ServiceMember::kill);
   }
 
+  /** {@link ShardUpgradeIT} covers the later releases. */
   @ParameterizedTest
-  @MethodSource(Build.RELEASES_SINCE_LEVEL_1)
+  @EnumSource(names = "RELEASE_C2F0D16D")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     ServiceMember first = members.get(0);
     ServiceMember second = members.get(1);

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.kv.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.testkit.FreePorts;
+import java.io.ByteArrayOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+
+/**
+ * The hosts and the remote client of the sharded service in {@code .ci/compatibility.d}, and what
+ * their answers must be. The service is compiled against a release, and run unchanged on each
+ * build.
+ */
+final class ShardService implements AutoCloseable {
+  /** On SQLite, H2, RocksDB and the heap. */
+  static final List<Long> SHARDS = List.of(1L, 2L, 3L, 4L);
+
+  static final List<Long> GROUPS =
+      Stream.concat(SHARDS.stream(), Stream.of(Shards.CATALOG_GROUP)).toList();
+
+  final List<ServiceMember> hosts;
+  private final ServiceMember client;
+  private final Path classes;
+  private final List<String> remoteAddresses = new ArrayList<>();
+  private final Map<Build, String> classPaths = new HashMap<>();
+  private final Map<Long, String> sessions = new HashMap<>();
+  private final Map<Long, String> settings = new HashMap<>();
+
+  /** Each request with a key or a sequence number, and its first answer. */
+  private final Map<String, String> answers = new LinkedHashMap<>();
+
+  private int writes;
+
+  ShardService(Path home, Build release, int size) throws IOException {
+    hosts = ServiceMember.cluster(home, size);
+    client = ServiceMember.cluster(Files.createDirectory(home.resolve("client")), 1).get(0);
+    for (int i = 0; i < size; i++) {
+      remoteAddresses.add(FreePorts.address());
+    }
+    for (Build build : List.of(release, Build.CURRENT)) {
+      List<Path> jars = new ArrayList<>(build.integration("jdbc"));
+      jars.addAll(build.integration("rocksdb"));
+      jars.add(build.integration("remote").get(0));
+      classPaths.put(
+          build,
+          jars.stream()
+              .distinct()
+              .map(Path::toString)
+              .collect(Collectors.joining(File.pathSeparator)));
+    }
+    classes = compile(release, home.resolve("classes"));
+  }
+
+  /** Compiles the service against a build, and returns the directory. */
+  Path compile(Build build, Path directory) throws IOException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of("-proc:none", "-cp", classPaths.get(build), "-d", directory.toString()));
+    try (Stream<Path> sources = Files.list(Project.root().resolve(".ci/compatibility.d"))) {
+      sources.map(Path::toString).forEach(arguments::add);
+    }
+    ByteArrayOutputStream errors = new ByteArrayOutputStream();
+    int status =
+        ToolProvider.getSystemJavaCompiler()
+            .run(null, errors, errors, arguments.toArray(String[]::new));
+    assertThat(status)
+        .as("javac against %s: %s", build, errors.toString(StandardCharsets.UTF_8))
+        .isZero();
+    return directory;
+  }
+
+  private String[] command(Build build, String main, Stream<String> arguments) {
+    return Build.java(
+        classes + File.pathSeparator + classPaths.get(build),
+        "consumer." + main,
+        arguments.toArray(String[]::new));
+  }
+
+  void start(ServiceMember host, Build build, boolean hasPreset) throws IOException {
+    Stream<String> first = Stream.of(remoteAddresses.get(host.id() - 1), "" + hasPreset);
+    host.start(build, usual -> command(build, "ShardHost", Stream.concat(first, Stream.of(usual))));
+  }
+
+  void startClient(Build build) throws IOException {
+    client.kill();
+    client.start(build, usual -> command(build, "RemoteLoad", remoteAddresses.stream()));
+  }
+
+  /** Creates the shards on all hosts, with version 2, lease reads and a session each. */
+  void create() {
+    ServiceMember first = hosts.get(0);
+    String ids = hosts.stream().map(host -> " " + host.id()).collect(Collectors.joining());
+    SHARDS.forEach(shard -> order(first, "create " + shard + ids));
+    order(first, "raise-version");
+    for (long group : GROUPS) {
+      hosts.forEach(host -> host.call("leases " + group));
+      await(first, "leases " + group, "true");
+      settings.put(group, first.call("settings " + group));
+      assertThat(settings.get(group)).endsWith("version 2");
+    }
+    SHARDS.forEach(shard -> sessions.put(shard, first.call("open " + shard)));
+  }
+
+  static void order(ServiceMember host, String request) {
+    assertThat(host.call(request)).as("%s: %s", host, request).isEqualTo("ok");
+  }
+
+  static void await(ServiceMember host, String request, String answer) {
+    Await.that(
+        host + " to answer '" + request + "' with " + answer,
+        Cluster.SERVES,
+        () -> host.call(request).equals(answer));
+  }
+
+  /** Writes to each shard with a key and in its session. */
+  void write(ServiceMember host) {
+    writes++;
+    for (long shard : SHARDS) {
+      write(host, "once " + shard + " " + writes, 2L * writes - 1);
+      write(host, "session " + shard + " " + sessions.get(shard) + " " + writes, 2L * writes);
+    }
+  }
+
+  private void write(ServiceMember host, String request, long expected) {
+    assertThat(host.call(request)).as("%s: %s", host, request).isEqualTo("" + expected);
+    answers.put(request, "" + expected);
+  }
+
+  /**
+   * Repeats the first and last writes, which must not apply again, and checks each group's settings
+   * and level.
+   */
+  void verify(ServiceMember host, int level) {
+    List<String> requests = List.copyOf(answers.keySet());
+    int round = 2 * SHARDS.size();
+    for (int start : new int[] {0, requests.size() - round}) {
+      for (String request : requests.subList(start, start + round)) {
+        assertThat(host.call(request)).as("%s: %s", host, request).isEqualTo(answers.get(request));
+      }
+    }
+    for (long group : GROUPS) {
+      assertThat(host.call("settings " + group))
+          .as("%s, group %s", host, group)
+          .isEqualTo(settings.get(group));
+      assertThat(host.call("level " + group)).as("%s, group %s", host, group).isEqualTo("" + level);
+    }
+  }
+
+  void startLoad() {
+    order(client, "start");
+  }
+
+  /** Returns the shards' states, which all running hosts must share. */
+  List<String> stopLoad() {
+    String remoteCounts = client.call("stop");
+    assertThat(remoteCounts).as("what the remote client has added").matches("\\[[\\d, ]+]");
+    List<String> states = states(running().get(0));
+    running().forEach(host -> assertThat(states(host)).as("%s", host).isEqualTo(states));
+    assertThat(states.stream().map(state -> state.replaceAll(".* remote=(\\d+) .*", "$1")).toList())
+        .hasToString(remoteCounts);
+    assertThat(states).allMatch(state -> state.startsWith("local=" + 2 * writes + " "));
+    return states;
+  }
+
+  static List<String> states(ServiceMember host) {
+    return SHARDS.stream().map(shard -> host.call("state " + shard)).toList();
+  }
+
+  List<ServiceMember> running() {
+    return hosts.stream().filter(ServiceMember::isUp).toList();
+  }
+
+  @Override
+  public void close() {
+    client.kill();
+    hosts.forEach(ServiceMember::kill);
+  }
+}
