@@ -56,6 +56,13 @@ final class Journal {
     }
   }
 
+  /** Drops the last write, if it was added with this very array and then did not run. */
+  void forget(@Nullable Object[] values) {
+    if (!writes.isEmpty() && writes.get(writes.size() - 1).values == values) {
+      writes.remove(writes.size() - 1);
+    }
+  }
+
   /** Runs and records a write of the library. */
   void run(String text) throws SQLException {
     Object[] none = {};

@@ -205,6 +205,8 @@ final class Statements implements AutoCloseable {
       }
       return sql.run(text, values, execution);
     } catch (Sql.WrongParameterCount e) {
+      // If apply catches this, a later undo in the batch would fail when it repeats the write.
+      journal.forget(values);
       throw refuse(String.valueOf(e.getMessage()));
     } catch (SQLException e) {
       throw onFailure(statement, parameters, e);

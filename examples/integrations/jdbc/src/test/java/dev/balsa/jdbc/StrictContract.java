@@ -138,6 +138,25 @@ abstract class StrictContract {
   }
 
   @Test
+  void aWriteThatDidNotRunIsNotRepeatedByALaterUndo() throws Exception {
+    Replica replica = open(true, TABLE);
+    List<String> results =
+        replica.batch(
+            replica.settings(false),
+            log.command(
+                db -> {
+                  try {
+                    return db.update(INSERT, 1);
+                  } catch (IllegalArgumentException e) {
+                    return "caught";
+                  }
+                }),
+            log.command(StrictContract::writeAndDecline),
+            log.write(INSERT, 1, "a"));
+    assertThat(results).containsExactly("caught", "DECLINED: no", "1");
+  }
+
+  @Test
   void withoutStrictModeApplyCanRejectButAViolationStops() throws Exception {
     Replica replica = open(true, TABLE, "CREATE TABLE b (v VARBINARY)");
     byte[] reused = {1};
