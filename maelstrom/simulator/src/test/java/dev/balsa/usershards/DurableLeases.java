@@ -54,7 +54,7 @@ final class DurableLeases extends TypedDurableStateMachine<Leases.Command, Long>
 
     @Override
     public String describeState(DurableLeases leases) {
-      return leases.state.toString();
+      return leases.state + (Files.exists(leases.column()) ? " with the added column" : "");
     }
   }
 
@@ -101,8 +101,21 @@ final class DurableLeases extends TypedDurableStateMachine<Leases.Command, Long>
   @Override
   protected long openDatabase(MachineContext context) throws IOException {
     file = context.directory().resolve("leases");
+    migrate(Files.exists(column()));
     load(file);
     return stored;
+  }
+
+  /** Stands for a schema step of version 2, which a rollback does not undo. */
+  private Path column() {
+    return file.resolveSibling("column");
+  }
+
+  private void migrate(boolean hasColumn) throws IOException {
+    Files.deleteIfExists(column());
+    if (hasColumn || service.version() > 1) {
+      Files.createFile(column());
+    }
   }
 
   private void load(Path source) throws IOException {
@@ -133,6 +146,7 @@ final class DurableLeases extends TypedDurableStateMachine<Leases.Command, Long>
 
   @Override
   protected void installDatabase(Path directory, long index) throws IOException {
+    migrate(Files.exists(directory.resolve("column")));
     load(directory.resolve("leases"));
     commit(index);
   }
@@ -161,6 +175,9 @@ final class DurableLeases extends TypedDurableStateMachine<Leases.Command, Long>
   @Override
   public Checkpoint checkpoint(Path directory) throws IOException {
     Files.writeString(Files.createDirectory(directory).resolve("leases"), line(stored, rows));
+    if (Files.exists(column())) {
+      Files.createFile(directory.resolve("column"));
+    }
     return Checkpoint.COMPLETE;
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.SimulationFailure;
@@ -14,6 +15,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -43,7 +46,7 @@ class ShardedSimulationTest {
   }
 
   @Test
-  void aDurableServicePassesAndItsSeedReplays() {
+  void aDurableServiceThatAddsAColumnPassesAndItsSeedReplays() {
     ShardedSimulation<Long> simulation =
         ShardedSimulation.of(new DurableLeases.Service(2, false))
             .upgradeFrom(new DurableLeases.Service(1, false))
@@ -219,12 +222,23 @@ class ShardedSimulationTest {
 
   @Test
   void aLogThatRepairReplacesIsNotBlamedOnTheDatabase() {
-    SimulationReport report =
-        ShardedSimulation.of(new DurableLeases.Service(2, false))
-            .upgradeFrom(new DurableLeases.Service(1, false))
-            .firstSeed(163)
-            .seeds(1)
-            .check();
-    assertThat(report.excused().toString()).contains("repair replaced a log");
+    List<String> replaced = new ArrayList<>();
+    // Not every seed loses a segment, rather than a snapshot or nothing.
+    for (int seed = 1; seed <= 20 && replaced.isEmpty(); seed++) {
+      String lostFile = "lost-file 2500000000 1 " + seed;
+      ShardedSimulation.of(new DurableLeases.Service(2, false))
+          .faults(Profile.named("shards").faults().only(lostFile))
+          .duration(Duration.ofSeconds(3))
+          .trace(
+              event -> {
+                if (event.contains("set aside") && event.endsWith("its log")) {
+                  replaced.add(event);
+                }
+              })
+          .firstSeed(seed)
+          .seeds(1)
+          .check();
+    }
+    assertThat(replaced).isNotEmpty();
   }
 }

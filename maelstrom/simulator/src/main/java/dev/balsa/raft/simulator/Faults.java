@@ -2,15 +2,21 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.cluster.Focus;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Lulls;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** Which faults the runs of a simulation have. */
@@ -24,31 +30,34 @@ public final class Faults {
   /** What each seed has: a run in which nobody but the first leader leads proves little. */
   private static final FaultKind ALWAYS = FaultKind.TRANSFER;
 
-  /** The operator's mistakes depend on what has happened, so none is planned ahead. */
-  private static final Plan OPERATOR = (chance, horizon) -> Stream.empty();
+  /** Most mistakes take longer, and then follow each other at once. */
+  private static final long MISTAKE_NANOS = 4_000_000_000L;
 
   private final Predicate<FaultKind> enabled;
   private final Plan plan;
   private final boolean mustRecover;
-  private final boolean repair;
+  private final Mix mix;
+  private final boolean playsOperator;
   private final boolean withoutPreVote;
   private final Focus focus;
 
   private Faults(Predicate<FaultKind> enabled, Plan plan) {
-    this(enabled, plan, true, false, false, Focus.NONE);
+    this(enabled, plan, true, Mix.NONE, false, false, Focus.NONE);
   }
 
   private Faults(
       Predicate<FaultKind> enabled,
       Plan plan,
       boolean mustRecover,
-      boolean repair,
+      Mix mix,
+      boolean playsOperator,
       boolean withoutPreVote,
       Focus focus) {
     this.enabled = enabled;
     this.plan = plan;
     this.mustRecover = mustRecover;
-    this.repair = repair;
+    this.mix = mix;
+    this.playsOperator = playsOperator;
     this.withoutPreVote = withoutPreVote;
     this.focus = focus;
   }
@@ -103,7 +112,7 @@ public final class Faults {
    * it must do nothing wrong, and each member that stops must say what is damaged.
    */
   public Faults beyondRecovery() {
-    return new Faults(enabled, plan, false, repair, withoutPreVote, focus);
+    return new Faults(enabled, plan, false, mix, playsOperator, withoutPreVote, focus);
   }
 
   /**
@@ -125,7 +134,133 @@ public final class Faults {
 
   /** An operator's mistakes, which run with a state machine and settings of their own. */
   static Faults operator() {
-    return new Faults(kind -> false, OPERATOR).withRepair();
+    List<FaultKind> mistakes =
+        FaultKind.all().stream().filter(FaultKind::isOperatorMistake).toList();
+    Plan plan =
+        (chance, horizon) ->
+            LongStream.iterate(0, at -> at < horizon, at -> at + MISTAKE_NANOS)
+                .mapToObj(
+                    at ->
+                        new Strike(
+                            mistakes.get(chance.below(mistakes.size())), at, 0, chance.nextLong()));
+    Mix mix =
+        Mix.NONE
+            .with(80, Feature.REPAIR)
+            .with(33, Feature.ALL_FOUNDERS)
+            .with(25, Feature.LEASES, Feature.PRESET)
+            .with(100, Feature.MISTAKES);
+    return new Faults(
+        kind -> mistakes.contains(kind) || FaultKind.turbulence().contains(kind),
+        plan,
+        true,
+        mix,
+        true,
+        false,
+        Focus.NONE);
+  }
+
+  /** Each seed draws every feature by itself, and a quarter of the kinds that go with them. */
+  static Faults mixed() {
+    Mix mix = Mix.NONE.with(50, Feature.values()).with(33, Feature.REPAIR, Feature.PRESET);
+    Set<Feature> all = EnumSet.allOf(Feature.class);
+    Set<Feature> mistakes = EnumSet.of(Feature.MISTAKES);
+    return mixed(
+            kind -> kind.mixesWith(all) || kind.mixesWith(mistakes),
+            (kind, chance) ->
+                kind.mixesWith(mix.draw(chance))
+                    && (kind == ALWAYS || chance.fork("has " + kind).oneIn(4)))
+        .with(mix);
+  }
+
+  /** Each seed has one of these kinds, so that its bounds apply. */
+  static Faults oneOf(FaultKind... kinds) {
+    return new Faults(
+        List.of(kinds)::contains,
+        (chance, horizon) ->
+            kinds[chance.fork("kind").below(kinds.length)].strikes(chance, horizon));
+  }
+
+  /** Each seed of a sharded service ends with one drill. */
+  static Faults drills() {
+    List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
+    Mix mix =
+        Mix.NONE
+            .with(100, Feature.SHARDS, Feature.REPAIR, Feature.MISTAKES)
+            .with(50, Feature.DATABASES, Feature.ALL_FOUNDERS)
+            .with(17, Feature.TIME);
+    Plan plan =
+        (chance, horizon) -> {
+          // Deadlines are commands too, and the others compare shards that have had none.
+          List<FaultKind> kinds =
+              drills.stream()
+                  .filter(
+                      kind ->
+                          (kind == FaultKind.IDLE_WITH_SLOW_CLOCK)
+                              == mix.draw(chance).contains(Feature.TIME))
+                  .toList();
+          FaultKind kind = kinds.get(chance.below(kinds.size()));
+          return Stream.of(new Strike(kind, chance.between(0, horizon / 2), 0, chance.nextLong()));
+        };
+    return new Faults(drills::contains, plan).with(mix);
+  }
+
+  /** The faults of a {@link ShardedSimulation} by default, with repair on. */
+  static Faults shards() {
+    return focused(
+            Focus.NONE,
+            List.of(FaultKind.CRASH, FaultKind.LEADER_CRASH, FaultKind.CRASH_IN_APPLY),
+            FaultKind.CRASH_AT_IO,
+            FaultKind.CRASH_IN_MAINTENANCE,
+            FaultKind.GRACEFUL_CLOSE,
+            FaultKind.POWER_CUT,
+            FaultKind.TORN_POWER_CUT,
+            FaultKind.PAUSE,
+            FaultKind.ISOLATION,
+            FaultKind.HALVES,
+            FaultKind.LOSS,
+            FaultKind.DELAY,
+            FaultKind.EMPTY_DISK,
+            FaultKind.WRONG_WALL_CLOCK,
+            FaultKind.TRANSFER)
+        .with(
+            Mix.NONE
+                .with(100, Feature.SHARDS, Feature.REPAIR)
+                .with(50, Feature.TIME, Feature.DATABASES));
+  }
+
+  /**
+   * Exactly these faults, with the settings and features that each seed has here. This replays what
+   * {@code simulate --minimize} wrote down, for any profile.
+   *
+   * @param strikes as for {@link #exactly}
+   * @throws IllegalArgumentException if one cannot be read
+   */
+  public Faults only(String... strikes) {
+    Faults schedule = exactly(strikes);
+    return new Faults(
+        schedule.enabled, schedule.plan, mustRecover, mix, playsOperator, withoutPreVote, focus);
+  }
+
+  /**
+   * The names of the features that this seed draws, such as {@code repair} or {@code leases}. A
+   * service of your own decides by itself whether it has {@code shards}, {@code sessions}, {@code
+   * time} and {@code databases}; {@code simulate} picks a built-in one that has those drawn.
+   */
+  public SortedSet<String> features(long seed) {
+    SortedSet<String> names = new TreeSet<>();
+    features(SeededRandom.ofSeed(seed)).forEach(feature -> names.add(feature.toString()));
+    return names;
+  }
+
+  Set<Feature> features(SeededRandom seed) {
+    return mix.draw(seed.fork("faults"));
+  }
+
+  /** Those of the seed's features that are settings of the hosts, whatever the service. */
+  Set<Feature> settings(SeededRandom seed) {
+    Set<Feature> features = features(seed);
+    features.removeAll(List.of(Feature.SHARDS, Feature.SESSIONS, Feature.TIME, Feature.DATABASES));
+    return features;
   }
 
   /**
@@ -133,7 +268,7 @@ public final class Faults {
    * uses a state machine and clients of its own instead of the service, and draws its own options.
    */
   public boolean playsOperator() {
-    return plan.equals(OPERATOR);
+    return playsOperator;
   }
 
   private static boolean isDrawnWithRepair(FaultKind kind, SeededRandom chance) {
@@ -146,12 +281,16 @@ public final class Faults {
 
   /** These faults, for members that run with {@code NodeOptions.repair} on. */
   public Faults withRepair() {
-    return new Faults(enabled, plan, mustRecover, true, withoutPreVote, focus);
+    return with(mix.with(100, Feature.REPAIR));
+  }
+
+  private Faults with(Mix features) {
+    return new Faults(enabled, plan, mustRecover, features, playsOperator, withoutPreVote, focus);
   }
 
   /** These faults, for members that never run with pre-vote. Otherwise each seed draws that. */
   public Faults withoutPreVote() {
-    return new Faults(enabled, plan, mustRecover, repair, true, focus);
+    return new Faults(enabled, plan, mustRecover, mix, playsOperator, true, focus);
   }
 
   /**
@@ -164,7 +303,7 @@ public final class Faults {
   public Faults focusedOn(String profile) {
     for (Focus each : Focus.values()) {
       if (each.profile().equals(profile)) {
-        return new Faults(enabled, plan, mustRecover, repair, withoutPreVote, each);
+        return new Faults(enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, each);
       }
     }
     throw new IllegalArgumentException(
@@ -192,6 +331,7 @@ public final class Faults {
         kind -> always.contains(kind) || List.of(others).contains(kind),
         plan,
         true,
+        Mix.NONE,
         false,
         false,
         focus);
@@ -218,12 +358,18 @@ public final class Faults {
           return Stream.concat(plan.draw(chance, horizon), strikes.stream());
         };
     return new Faults(
-        enabled.or(List.of(kinds)::contains), rounds, mustRecover, repair, withoutPreVote, focus);
+        enabled.or(List.of(kinds)::contains),
+        rounds,
+        mustRecover,
+        mix,
+        playsOperator,
+        withoutPreVote,
+        focus);
   }
 
   /** Whether the members run with repair on. */
   public boolean hasRepair() {
-    return repair;
+    return mix.percent().getOrDefault(Feature.REPAIR, 0) == 100 || playsOperator;
   }
 
   /** Whether the members never run with pre-vote. */

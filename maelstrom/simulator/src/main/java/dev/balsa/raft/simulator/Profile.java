@@ -45,14 +45,31 @@ public record Profile(String name, String story, int members, Duration duration,
               FaultKind.DEMOTION,
               FaultKind.PROMOTION));
 
-  /** It is expected to fail, so it is not one of {@link #all}. */
-  private static final Profile LEASES_BAD_CLOCKS =
-      new Profile(
-          "leases-bad-clocks",
-          "leases with clock drift beyond the bound",
-          LEASES.members,
-          LEASES.duration,
-          LEASES.faults.focusedOn("leases-bad-clocks"));
+  /** They are expected to fail, so they are not among {@link #all}. */
+  private static final List<Profile> FAILING =
+      List.of(
+          new Profile(
+              "leases-bad-clocks",
+              "leases with clock drift beyond the bound",
+              LEASES.members,
+              LEASES.duration,
+              LEASES.faults.focusedOn("leases-bad-clocks")),
+          new Profile(
+              "shard-drills",
+              "a sharded cluster is restored or forced, or loses volumes, a host or a clock",
+              5,
+              Duration.ofSeconds(10),
+              Faults.drills()),
+          new Profile(
+              "slow-links",
+              "a link is slow, a snapshot's sender falls silent, or the leader's apply hangs",
+              3,
+              Duration.ofSeconds(40),
+              Faults.oneOf(
+                  FaultKind.HUNG_LEADER,
+                  FaultKind.SILENT_SENDER,
+                  FaultKind.SLOW_CATCH_UP,
+                  FaultKind.OVERLOAD)));
 
   private static final List<Profile> ALL =
       List.of(
@@ -434,7 +451,51 @@ public record Profile(String name, String story, int members, Duration duration,
                       FaultKind.LOSS,
                       FaultKind.OLD_MESSAGES,
                       FaultKind.CONNECTION_RESET)),
-          LEASES);
+          LEASES,
+          new Profile(
+              "shards",
+              "shards are created, moved and deleted, and a host is replaced, while hosts and links fail",
+              5,
+              Duration.ofSeconds(20),
+              Faults.shards()),
+          new Profile(
+              "mixed",
+              "each seed draws its features, shards among them, and its faults",
+              3,
+              HALF_MINUTE,
+              Faults.mixed()),
+          of(
+              "transitions",
+              "members fail just after a configuration commits, or while they get a snapshot",
+              3,
+              FaultKind.AMBUSH,
+              FaultKind.GROWTH,
+              FaultKind.PROMOTION,
+              FaultKind.REMOVAL,
+              FaultKind.RESHUFFLE,
+              FaultKind.SNAPSHOT_REQUEST,
+              FaultKind.SLOW_SNAPSHOTS),
+          of(
+              "forwarded-twice",
+              "a restarted leader gets a copy of a command that it has appended",
+              3,
+              FaultKind.FORWARDED_TWICE),
+          of(
+              "overtaken-snapshot",
+              "the leader takes a snapshot while it sends the last one",
+              3,
+              FaultKind.OVERTAKEN_SNAPSHOT),
+          of(
+              "retried-reads",
+              "an isolated follower retries its reads until they time out",
+              3,
+              FaultKind.RETRIED_READS),
+          new Profile(
+              "returning-learner",
+              "a learner that is behind returns to a sleeping group",
+              3,
+              MINUTE,
+              Faults.all(FaultKind.RETURNING_LEARNER).focusedOn("sleep")));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));
@@ -456,8 +517,10 @@ public record Profile(String name, String story, int members, Duration duration,
    * @throws IllegalArgumentException if there is none; the message lists the valid names
    */
   public static Profile named(String name) {
-    if (name.equals(LEASES_BAD_CLOCKS.name)) {
-      return LEASES_BAD_CLOCKS;
+    for (Profile profile : FAILING) {
+      if (profile.name.equals(name)) {
+        return profile;
+      }
     }
     String resolved = ProfileAliases.resolve(name);
     for (Profile profile : ALL) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
-import dev.balsa.raft.simulator.check.Operations;
-import dev.balsa.raft.simulator.cluster.Focus;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.Marks;
-import dev.balsa.raft.simulator.mistake.OperatorRun;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Figures;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.service.Judgement;
@@ -32,8 +32,7 @@ import java.util.TreeSet;
  * @param crashes how often a member crashed
  * @param faults how many faults of each kind there were, apart from what befell single messages
  * @param marks which rare situations came about, by their names
- * @param strikes the harm that was planned, a line each, as {@link Faults#exactly} takes it; in an
- *     {@code operator} profile, the names of the mistakes
+ * @param strikes the harm that was planned, a line each, as {@link Faults#exactly} takes it
  * @param picture a page that shows what in the clients' history is wrong; null if there is none
  * @param lastEvents the last events, a line each
  */
@@ -67,13 +66,22 @@ public record SeedResult(
   private static final int KEPT_LINES = 2_000;
 
   static SeedResult of(
-      long seed, World<?> world, Faults faults, Nemesis nemesis, Judgement judgement) {
-    Operations operations = world.checkers().operations();
+      long seed,
+      Cluster<?> world,
+      Figures figures,
+      Faults faults,
+      Nemesis nemesis,
+      Judgement judgement) {
     var violation = world.verdict().violation();
-    // Elsewhere they would hide that the service itself was hardly exercised.
-    boolean countsShards = world.focus() != Focus.NONE;
     SortedSet<String> marks = world.marks().reached();
     nemesis.withoutEffect(faults.enabled()).forEach(kind -> marks.add(Marks.NO_EFFECT + kind));
+    for (FaultKind kind : nemesis.begun().keySet()) {
+      for (Feature feature : Feature.values()) {
+        if (world.has(feature) && !marks.contains(Marks.NO_EFFECT + kind)) {
+          marks.add(Marks.met(kind.toString(), feature.toString()));
+        }
+      }
+    }
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
     }
@@ -83,11 +91,11 @@ public record SeedResult(
         world.trace().hash(),
         world.trace().count(),
         world.scheduler().now(),
-        operations.acknowledged() + (countsShards ? world.shards().writes() : 0),
-        operations.reads() + (countsShards ? world.shards().reads() : 0),
-        operations.refused(),
-        operations.unknown(),
-        world.checkers().elections().leaders(),
+        figures.acknowledged(),
+        figures.reads(),
+        figures.refused(),
+        figures.unknown(),
+        figures.leaders(),
         world.crashes(),
         faults(nemesis),
         marks,
@@ -96,28 +104,29 @@ public record SeedResult(
         world.trace().last(violation == null ? 0 : KEPT_LINES));
   }
 
-  static SeedResult of(long seed, OperatorRun run) {
-    var violation = run.verdict().violation();
-    OperatorRun.Figures figures = run.figures();
-    SortedMap<String, Long> mistakes = new TreeMap<>();
-    run.mistakes().forEach(mistake -> mistakes.merge(mistake, 1L, Long::sum));
+  /** With the events that a sharded run counts, and its timeline before the last events. */
+  SeedResult with(SortedMap<String, Long> counts, String timeline) {
+    SortedMap<String, Long> all = new TreeMap<>(faults);
+    all.putAll(counts);
+    SortedSet<String> reached = new TreeSet<>(marks);
+    counts.forEach((kind, count) -> reached.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
     return new SeedResult(
         seed,
-        violation == null ? null : violation.toString(),
-        run.trace().hash(),
-        run.trace().count(),
-        run.nowNanos(),
-        figures.acknowledged(),
-        figures.reads(),
-        figures.refused(),
-        figures.unknown(),
-        figures.leaders(),
-        figures.crashes(),
-        mistakes,
-        run.marks().reached(),
-        run.mistakes(),
-        null,
-        run.trace().last(violation == null ? 0 : KEPT_LINES));
+        violation,
+        traceHash,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        all,
+        reached,
+        strikes,
+        picture,
+        violation == null ? lastEvents : timeline + "\n\n" + lastEvents);
   }
 
   private static SortedMap<String, Long> faults(Nemesis nemesis) {

@@ -2,7 +2,11 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.service.TypedMachine;
-import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.nemesis.Nemesis;
+import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.sharded.Release;
 import dev.balsa.raft.simulator.sharded.ShardedRun;
 import dev.balsa.raft.simulator.sharded.Specification;
@@ -10,8 +14,6 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +29,11 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class ShardedSimulation<R> {
-  private static final int KEPT_LINES = 2_000;
 
   private final Release<?, R, ?> release;
   private final Specification<?, ?, R> specification;
   private Release<?, R, ?> first;
+  private Faults faults = Faults.shards();
   private int shards = 3;
   private int seeds = 20;
   private long firstSeed = 1;
@@ -90,6 +92,20 @@ public final class ShardedSimulation<R> {
   public ShardedSimulation<R> shards(int count) {
     require(count >= 1 && count <= 100, "shards must be 1 to 100, but is " + count);
     shards = count;
+    return this;
+  }
+
+  /**
+   * What goes wrong; by default the faults of the profile {@code shards}. Kinds that need the
+   * single group of a {@link Simulation} have no effect, and the report names them.
+   *
+   * @throws IllegalArgumentException for the faults of an {@code operator} or a focused profile
+   */
+  public ShardedSimulation<R> faults(Faults newFaults) {
+    require(
+        !newFaults.playsOperator() && newFaults.focus().isEmpty(),
+        "the operator and focused profiles have workloads of their own; use shards or mixed");
+    faults = newFaults;
     return this;
   }
 
@@ -155,31 +171,29 @@ public final class ShardedSimulation<R> {
 
   /** Runs one seed, and returns its result also if it violates a property. */
   public SeedResult run(long seed) {
-    ShardedRun<R> run = new ShardedRun<>(SeededRandom.ofSeed(seed), first, release, specification);
+    SeededRandom chance = SeededRandom.ofSeed(seed);
+    ShardedRun<R> run =
+        new ShardedRun<>(chance, faults.settings(chance), first, release, specification);
+    Cluster<?> cluster = run.cluster();
     if (lines != null) {
-      run.trace().tell(lines);
+      cluster.trace().tell(lines);
     }
-    ShardedRun.Summary summary = run.run(shards, duration.toMillis());
-    SortedSet<String> marks = new TreeSet<>();
-    summary
-        .events()
-        .forEach((kind, count) -> marks.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
-    return new SeedResult(
-        seed,
-        summary.violation(),
-        run.trace().hash(),
-        run.trace().count(),
-        summary.nanos(),
-        summary.acknowledged(),
-        summary.reads(),
-        summary.refused(),
-        summary.unknown(),
-        summary.leaders(),
-        summary.crashes(),
-        summary.events(),
-        marks,
-        summary.timeline(),
-        null,
-        run.trace().last(summary.violation() == null ? 0 : KEPT_LINES));
+    Nemesis nemesis = new Nemesis(cluster, faults.draw(chance, duration.toNanos()));
+    try (run) {
+      run.setUp(shards);
+      if (cluster.verdict().violation() == null) {
+        nemesis.begin();
+        run.begin(duration.toMillis());
+        nemesis.run(duration.toNanos());
+      }
+      if (cluster.verdict().violation() == null) {
+        nemesis.heal();
+        run.settle();
+      }
+    } catch (RuntimeException | AssertionError e) {
+      cluster.verdict().violated(Property.NO_FAILURE, Verdict.describe(e));
+    }
+    return SeedResult.of(seed, cluster, run.figures(), faults, nemesis, Judgement.NONE)
+        .with(run.events(), run.timeline());
   }
 }

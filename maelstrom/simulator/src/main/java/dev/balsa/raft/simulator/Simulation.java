@@ -5,8 +5,10 @@ import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.mistake.OperatorRun;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.mistake.Fleet;
 import dev.balsa.raft.simulator.nemesis.Ending;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.service.Conversation;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -212,8 +215,11 @@ public final class Simulation<R> {
 
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
+    SeededRandom chance = SeededRandom.ofSeed(seed);
+    List<Strike> strikes = faults.draw(chance, duration.toNanos());
+    Set<Feature> features = faults.settings(chance);
     if (faults.playsOperator()) {
-      return playOperator(seed);
+      return playOperator(seed, new Fleet(chance, members, features), strikes);
     }
     World.Setup<R> setup =
         new World.Setup<>(
@@ -223,12 +229,10 @@ public final class Simulation<R> {
             clients,
             digestEvery,
             faults.mustRecover(),
-            faults.hasRepair(),
             faults.isWithoutPreVote(),
             faults.area(),
+            features,
             wiring);
-    SeededRandom chance = SeededRandom.ofSeed(seed);
-    List<Strike> strikes = faults.draw(chance, duration.toNanos());
     World<R> world = new World<>(setup, chance, Strike.areOfOneKind(strikes));
     if (lines != null) {
       world.trace().tell(lines);
@@ -236,20 +240,25 @@ public final class Simulation<R> {
     Nemesis nemesis = new Nemesis(world, strikes);
     Machines<R> machines = world.machines();
     try (machines) {
+      world.begin();
       nemesis.begin();
-      world.runUntil(duration.toNanos());
+      world.operator().begin();
+      nemesis.run(duration.toNanos());
       new Ending<>(world, nemesis).check();
     }
-    return SeedResult.of(seed, world, faults, nemesis, judge(world));
+    Judgement judgement = judge(world);
+    return SeedResult.of(seed, world, world.figures(), faults, nemesis, judgement);
   }
 
-  private SeedResult playOperator(long seed) {
-    OperatorRun run = new OperatorRun(SeededRandom.ofSeed(seed), members);
+  private SeedResult playOperator(long seed, Fleet fleet, List<Strike> strikes) {
     if (lines != null) {
-      run.trace().tell(lines);
+      fleet.trace().tell(lines);
     }
-    run.run(duration.toNanos());
-    return SeedResult.of(seed, run);
+    Nemesis nemesis = new Nemesis(fleet, strikes);
+    fleet.begin(nemesis.anyOf(FaultKind.turbulence()));
+    nemesis.begin();
+    nemesis.run(duration.toNanos());
+    return SeedResult.of(seed, fleet, fleet.figures(), faults, nemesis, Judgement.NONE);
   }
 
   /** Compares what the clients were told with the model, if nothing else is wrong. */

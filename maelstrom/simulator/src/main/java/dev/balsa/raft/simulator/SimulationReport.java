@@ -3,6 +3,9 @@ package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -88,6 +91,42 @@ public record SimulationReport(
         .toList();
   }
 
+  /**
+   * By feature, such as {@code leases} or {@code shards}: the injected fault kinds that took effect
+   * in no seed that had it on. A feature that no seed had on is left out, and so is one that met
+   * all.
+   */
+  public SortedMap<String, List<String>> pairsThatNeverMet() {
+    List<String> kinds =
+        FaultKind.all().stream()
+            .map(Object::toString)
+            .filter(faults::containsKey)
+            .sorted()
+            .toList();
+    SortedMap<String, List<String>> pairs = new TreeMap<>();
+    for (Feature feature : Feature.values()) {
+      List<String> unmet =
+          kinds.stream()
+              .filter(kind -> !marks.containsKey(Marks.met(kind, feature.toString())))
+              .toList();
+      if (!unmet.isEmpty() && unmet.size() < kinds.size()) {
+        pairs.put(feature.toString(), unmet);
+      }
+    }
+    return Collections.unmodifiableSortedMap(pairs);
+  }
+
+  /** The features that met no fault at all, because no seed with faults had them on. */
+  public List<String> featuresThatMetNoFault() {
+    return Arrays.stream(Feature.values())
+        .map(Feature::toString)
+        .filter(
+            feature ->
+                faults.keySet().stream()
+                    .noneMatch(kind -> marks.containsKey(Marks.met(kind, feature))))
+        .toList();
+  }
+
   /** These runs and one more. */
   public SimulationReport plus(SeedResult result) {
     SortedMap<String, Long> all = new TreeMap<>(faults);
@@ -114,7 +153,7 @@ public record SimulationReport(
     return String.format(
         Locale.ROOT,
         "%,d seeds, %,d vacuous%s, %.2f virtual hours, %,d events: %,d acknowledged proposals, %,d"
-            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s",
+            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s%s",
         seeds,
         vacuous,
         undecided() == 0 ? "" : " (" + undecided() + " undecided: history not fully checked)",
@@ -127,6 +166,11 @@ public record SimulationReport(
         leaders,
         crashes,
         faults.values().stream().mapToLong(Long::longValue).sum(),
+        pairsThatNeverMet().isEmpty()
+            ? ""
+            : "; "
+                + pairsThatNeverMet().values().stream().mapToInt(List::size).sum()
+                + " pairs of a feature and a fault never met",
         excused().isEmpty() ? "" : "; excused seeds: " + excused(),
         faultsWithoutEffect().isEmpty()
             ? ""

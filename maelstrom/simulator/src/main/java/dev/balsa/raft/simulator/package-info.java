@@ -11,7 +11,8 @@
  * <p>This package is the whole API. Behind it:
  *
  * <pre>{@code
- * nemesis -> story -> fault -> cluster -> { network, disk, service } -> { coverage, check, time }
+ * nemesis -> { mistake, sharded, story } -> fault -> cluster -> host
+ *     -> { network, disk, service } -> { coverage, check, time }
  * }</pre>
  *
  * <p>None of these depends on this package. {@code tool}, the command line, is built on it.

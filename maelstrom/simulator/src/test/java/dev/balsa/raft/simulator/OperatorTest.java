@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.OperatorMark;
 import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -23,7 +24,13 @@ class OperatorTest {
   @Test
   void noMistakeMixesFoundingsOrLosesTheLastCopyOfAWrite() {
     SimulationReport report = simulation("operator").seeds(16).check();
-    assertThat(report.faults()).as("every kind of mistake").hasSize(11);
+    assertThat(report.faults().keySet())
+        .as("every kind of mistake")
+        .containsAll(
+            FaultKind.all().stream()
+                .filter(FaultKind::isOperatorMistake)
+                .map(Object::toString)
+                .toList());
     assertThat(report.marks())
         .containsKeys(
             OperatorMark.FOUNDED_TWICE.toString(),

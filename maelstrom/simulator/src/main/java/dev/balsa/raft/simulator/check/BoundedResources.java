@@ -32,7 +32,7 @@ public final class BoundedResources implements Checker {
   private final NodeOptions options;
   private final PerMember<Uncommitted> uncommitted = new PerMember<>();
 
-  BoundedResources(Verdict verdict, NodeOptions options) {
+  public BoundedResources(Verdict verdict, NodeOptions options) {
     this.verdict = verdict;
     this.options = options;
   }

@@ -77,4 +77,9 @@ public final class BoundedTerms implements Checker {
         || Quorums.isQuorum(
             view.membership(), id -> id == member.id() || heard.preVotes.get((int) id));
   }
+
+  /** A replica that these checkers have not watched is in this term. */
+  void onTerm(long term) {
+    highest = Math.max(highest, term);
+  }
 }

@@ -12,27 +12,28 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.trace.TraceEvent;
 
 /**
- * All checkers of one run. Each is told by name of what it looks at, always in the same order: a
- * loop over all of them would cost more than most of what they do.
+ * All checkers of one founding of one group. Each is told by name of what it looks at, always in
+ * the same order: a loop over all of them would cost more than most of what they do.
  */
 public final class Checkers implements Checker {
-  private final Verdict verdict = new Verdict();
-  private final CommittedLog committed = new CommittedLog(verdict);
-  private final ElectionSafety elections = new ElectionSafety(verdict);
-  private final StateMachineSafety machines = new StateMachineSafety(verdict, committed);
-  private final Configurations configurations = new Configurations(verdict, committed);
-  private final Durability durability = new Durability(verdict);
-  private final Operations operations = new Operations(verdict, committed);
-  private final LeaderAppendOnly appends = new LeaderAppendOnly(verdict);
-  private final LogMatching matching = new LogMatching(verdict);
-  private final LeaderCompleteness leaders = new LeaderCompleteness(verdict, committed);
-  private final OneVotePerTerm votes = new OneVotePerTerm(verdict);
-  private final Monotonicity monotonicity = new Monotonicity(verdict);
-  private final ReadConfirmation reads = new ReadConfirmation(verdict);
-  private final ReadIndexes readIndexes = new ReadIndexes(verdict, committed);
-  private final Acknowledgements acknowledgements = new Acknowledgements(verdict, elections);
-  private final Removals removals = new Removals(verdict, committed);
-  private final FlushedCompaction compaction = new FlushedCompaction(verdict, machines);
+  private final Verdict verdict;
+  private final boolean seesMachines;
+  private final CommittedLog committed;
+  private final ElectionSafety elections;
+  private final StateMachineSafety machines;
+  private final Configurations configurations;
+  private final Durability durability;
+  private final Operations operations;
+  private final LeaderAppendOnly appends;
+  private final LogMatching matching;
+  private final LeaderCompleteness leaders;
+  private final OneVotePerTerm votes;
+  private final Monotonicity monotonicity;
+  private final ReadConfirmation reads;
+  private final ReadIndexes readIndexes;
+  private final Acknowledgements acknowledgements;
+  private final Removals removals;
+  private final FlushedCompaction compaction;
   private final Candidacy candidacy;
   private final LeaderStability stability;
   private final Replies replies;
@@ -42,12 +43,55 @@ public final class Checkers implements Checker {
 
   /** For members that are set so. */
   public Checkers(NodeOptions options) {
+    this(options, new Verdict(), true);
+  }
+
+  /** {@code seesMachines}: whether {@link #onApplied} and {@link #onRestored} are called. */
+  public Checkers(NodeOptions options, Verdict verdict, boolean seesMachines) {
+    this.verdict = verdict;
+    this.seesMachines = seesMachines;
+    this.committed = new CommittedLog(verdict);
+    this.elections = new ElectionSafety(verdict);
+    this.machines = new StateMachineSafety(verdict, committed);
+    this.configurations = new Configurations(verdict, committed);
+    this.durability = new Durability(verdict);
+    this.operations = new Operations(verdict, committed);
+    this.appends = new LeaderAppendOnly(verdict);
+    this.matching = new LogMatching(verdict);
+    this.leaders = new LeaderCompleteness(verdict, committed);
+    this.votes = new OneVotePerTerm(verdict);
+    this.monotonicity = new Monotonicity(verdict);
+    this.reads = new ReadConfirmation(verdict);
+    this.readIndexes = new ReadIndexes(verdict, committed);
+    this.acknowledgements = new Acknowledgements(verdict, elections);
+    this.removals = new Removals(verdict, committed);
+    this.compaction = new FlushedCompaction(verdict, machines);
+
     this.candidacy = new Candidacy(verdict, options);
     this.stability = new LeaderStability(verdict, options);
     this.replies = new Replies(verdict, options);
     this.replication = new Replication(verdict, options);
     this.terms = new BoundedTerms(verdict, options.preVote());
     this.resources = new BoundedResources(verdict, options);
+  }
+
+  /** Begins to watch a member whose core is running already. */
+  public void adopt(Observed member, NodeView view) {
+    onStarted(member);
+    terms.onTerm(view.term());
+    if (view.isLeader()) {
+      TraceEvent.RoleChanged elected =
+          new TraceEvent.RoleChanged(view.term(), view.votedFor(), view.role(), view.leader());
+      candidacy.onRoleChanged(member, view, elected);
+      reads.onRoleChanged(member, view, elected);
+      resources.onRoleChanged(member, view, elected);
+      replication.onRoleChanged(member, view, elected);
+    }
+  }
+
+  /** The entry that some member has written under this id; null if none has. */
+  public Entry written(EntryId id) {
+    return matching.find(id);
   }
 
   public Verdict verdict() {
@@ -258,7 +302,9 @@ public final class Checkers implements Checker {
 
   @Override
   public void onToldApplied(Observed member, long index) {
-    machines.onToldApplied(member, index);
+    if (seesMachines) {
+      machines.onToldApplied(member, index);
+    }
     durability.onToldApplied(member, index);
   }
 

@@ -80,4 +80,13 @@ public final class LogMatching implements Checker {
           member + " holds " + entry.id() + " after " + before + ", another after " + first.before);
     }
   }
+
+  /** Null if no member has written it. */
+  Entry find(EntryId id) {
+    Seen each = id.index() < seen.size() ? seen.get((int) id.index()) : null;
+    while (each != null && each.entry.term() != id.term()) {
+      each = each.other;
+    }
+    return each == null ? null : each.entry;
+  }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,6 +31,15 @@ public final class MemberLog {
     MemberLog log = new MemberLog(recovered.snapshot());
     log.hardState = recovered.hardState();
     log.firstIndex = recovered.firstIndex();
+    log.entries.addAll(entries);
+    return log;
+  }
+
+  /** What a core has started with, given its entries. */
+  public static MemberLog of(TraceEvent.Started started, List<Entry> entries) {
+    MemberLog log = new MemberLog(started.snapshot());
+    log.hardState = started.state();
+    log.firstIndex = started.lastIndex() + 1 - entries.size();
     log.entries.addAll(entries);
     return log;
   }

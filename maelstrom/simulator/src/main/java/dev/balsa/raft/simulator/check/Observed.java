@@ -11,7 +11,7 @@ import java.util.List;
  * is another member, which owes nothing for what the first has promised.
  */
 public final class Observed {
-  /** The one group that members have. */
+  /** The group of the service that {@code Simulation} runs. */
   public static final long GROUP = 1;
 
   /** Ids are below this. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import java.util.function.BiConsumer;
+
 /**
  * Holds the first violation of a run. Noted rather than thrown: checkers are called from within the
  * host, which would catch what they throw and take it for a failure of its own.
@@ -19,12 +21,23 @@ public final class Verdict {
     }
   }
 
+  private final BiConsumer<Property, String> sink;
   private Violation first;
+
+  public Verdict() {
+    this((property, detail) -> {});
+  }
+
+  /** One that also passes its first violation on. */
+  Verdict(BiConsumer<Property, String> sink) {
+    this.sink = sink;
+  }
 
   /** Notes a violation; only the first one counts. */
   public void violated(Property property, String detail) {
     if (first == null) {
       first = new Violation(property, detail);
+      sink.accept(property, detail);
     }
   }
 

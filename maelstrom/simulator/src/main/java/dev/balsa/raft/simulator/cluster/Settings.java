@@ -2,8 +2,11 @@
 package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
+import java.util.Set;
 
 /**
  * Draws how the members of a run are set: small caches, windows and snapshot intervals, so that
@@ -24,16 +27,16 @@ public final class Settings {
     return builder(chance).build();
   }
 
-  /** The same, with repair on or off, and perhaps with pre-vote off in every seed. */
+  /** The same, with these features, and perhaps with pre-vote off in every seed. */
   static NodeOptions draw(
-      SeededRandom chance, boolean repair, boolean withoutPreVote, Focus focus) {
-    NodeOptions.Builder builder = builder(chance, focus).repair(repair);
+      SeededRandom chance, Set<Feature> features, boolean withoutPreVote, Focus focus) {
+    NodeOptions.Builder builder = Cluster.with(features, builder(chance, focus));
     return (withoutPreVote ? builder.preVote(false) : builder).build();
   }
 
   /** The same, for a member on which pre-vote has been switched on. */
-  static NodeOptions drawWithPreVote(SeededRandom chance, boolean repair, Focus focus) {
-    return builder(chance, focus).repair(repair).preVote(true).build();
+  static NodeOptions drawWithPreVote(SeededRandom chance, Set<Feature> features, Focus focus) {
+    return Cluster.with(features, builder(chance, focus)).preVote(true).build();
   }
 
   /** A focused run has short timeouts and logs, so that elections and snapshots are frequent. */

@@ -10,6 +10,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
@@ -157,9 +158,12 @@ final class Shard {
   void advance() {
     boolean isOpen = world.isOpen();
     boolean disturbs = mayDisturb();
-    if (replicas.stream().anyMatch(ShardReplica::isLost)
-        || (world.repairs() && !isRepairable())
-        || (disturbs && chance.oneIn(focus.deleteOneIn))) {
+    if (replicas.stream().anyMatch(ShardReplica::isLost) || (world.repairs() && !isRepairable())) {
+      if (phase != Phase.DELETING) {
+        world.marks().on(Excuse.GROUP_DELETED);
+      }
+      phase = Phase.DELETING;
+    } else if (disturbs && chance.oneIn(focus.deleteOneIn)) {
       phase = Phase.DELETING;
     } else if (phase == Phase.READMITTED && hasCaughtUp()) {
       phase = Phase.SERVING;

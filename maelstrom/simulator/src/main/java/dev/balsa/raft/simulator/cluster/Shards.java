@@ -4,7 +4,7 @@ package dev.balsa.raft.simulator.cluster;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.trace.TraceSink;
+import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -85,10 +85,9 @@ public final class Shards {
     return Objects.requireNonNull(shards.get(group));
   }
 
-  TraceSink trace(long group, long member) {
+  void onTrace(long group, long member, TraceEvent event) {
     Shard shard = shard(group);
-    ShardReplica replica = shard.replicaAt(member);
-    return event -> shard.onTrace(replica, event);
+    shard.onTrace(shard.replicaAt(member), event);
   }
 
   Runnable writeCheck(long group, long member) {

@@ -7,35 +7,33 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Membership;
-import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.check.Operations;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.coverage.Marks;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
-import dev.balsa.raft.simulator.network.Surroundings;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.service.Conversation;
+import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.Machines;
-import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.simulator.time.Trace;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /**
- * Everything that exists in one run of one seed, and what its parts share.
+ * The cluster that runs a user's service as its main group, with clients and an operator.
  *
  * @param <R> the results of the user's state machine
  */
-public final class World<R> {
+public final class World<R> extends Cluster<SimulatedMember<R>> {
   /** What stays the same for every seed. */
   public record Setup<R>(
       Supplier<? extends StateMachine<R>> machines,
@@ -44,9 +42,9 @@ public final class World<R> {
       int clients,
       int digestEvery,
       boolean mustRecover,
-      boolean repair,
       boolean withoutPreVote,
       Focus focus,
+      Set<Feature> features,
       Wiring wiring) {}
 
   /** The pace at which operations are to succeed: a run of a minute has enough, and few more. */
@@ -60,22 +58,14 @@ public final class World<R> {
 
   private final Setup<R> setup;
   private final boolean hasOneKindOfFault;
-  private final SeededRandom chance;
-  private final Scheduler scheduler;
-  private final Trace trace;
+
   private final Checkers checkers;
-  private final Marks marks = new Marks();
-  private final SimulatedNetwork network;
-  private final Surroundings transports;
+
   private final LeadershipSettings leadership;
   private final Members bootstrap;
-  private final NodeOptions options;
-  private final SeededRandom turnDelays;
+
   private final Inspections promises;
   private final Inspections commands;
-
-  /** Everybody who ever was, by id from 1 on. */
-  private final List<SimulatedMember<R>> everybody = new ArrayList<>();
 
   /** Those who are there: members, who want to be, and who were until a moment ago. */
   private final List<SimulatedMember<R>> members = new ArrayList<>();
@@ -86,46 +76,32 @@ public final class World<R> {
   private final RepairOracle oracle = new RepairOracle(this);
   private final Conversation<R> conversation;
   private final Machines<R> machines;
-  private Consumer<SimulatedMember<R>> onCrash = member -> {};
 
   /** Null unless the run focuses on lease reads. */
   private LeaseScenario leases;
 
-  private long crashes;
   private long extraClients;
-  private boolean open = true;
+  private boolean isQuiet;
 
   public World(Setup<R> setup, SeededRandom chance, boolean hasOneKindOfFault) {
+    super(
+        chance,
+        Settings.draw(chance, setup.features, setup.withoutPreVote, setup.focus),
+        setup.features);
     this.setup = setup;
     this.hasOneKindOfFault = hasOneKindOfFault;
     this.conversation = setup.conversations.get();
-    this.chance = chance;
-    this.scheduler = new Scheduler(chance);
-    this.trace = new Trace(scheduler);
-    this.turnDelays = chance.fork("turn delays");
     this.promises = new Inspections("promises", INSPECT_PROMISE_NANOS);
     this.commands = new Inspections("commands", INSPECT_COMMAND_NANOS);
-    this.network = new SimulatedNetwork(scheduler, chance, trace);
-    this.transports =
-        new Surroundings(
-            network,
-            chance.fork("transports"),
-            trace,
-            new ProtobufMessageCodec(),
-            id -> member(id).transport());
-    TreeMap<Long, String> addresses = new TreeMap<>();
-    for (long id = 1; id <= setup.members; id++) {
-      addresses.put(id, addressOf(id));
-    }
     this.leadership = new LeadershipSettings(chance, hasOneKindOfFault);
-    this.bootstrap = leadership.withPriorities(Members.of(addresses));
-    this.options = Settings.draw(chance, setup.repair, setup.withoutPreVote, setup.focus);
-    this.checkers = new Checkers(options);
+    this.bootstrap = leadership.withPriorities(membersOf(LongStream.rangeClosed(1, setup.members)));
+    this.checkers = new Checkers(options(), verdict(), true);
     this.machines =
-        new Machines<>(setup.machines, conversation, setup.digestEvery, checkers, scheduler, trace);
-    trace.describeCommandsBy(conversation::describeCommand);
+        new Machines<>(
+            setup.machines, conversation, setup.digestEvery, checkers, scheduler(), trace());
+    trace().describeCommandsBy(conversation::describeCommand);
     checkers.configurations().begin(bootstrap.membership());
-    trace.note("settings", 0, options.toString());
+    trace().note("settings", 0, options().toString());
     for (int i = 0; i < setup.members; i++) {
       add(true);
     }
@@ -136,22 +112,17 @@ public final class World<R> {
     this.shards = new Shards(this);
   }
 
-  public static String addressOf(long id) {
-    return "member" + id + ":7000";
-  }
-
   private SimulatedMember<R> add(boolean isFounder) {
-    long id = everybody.size() + 1;
+    long id = allMachines().size() + 1;
     SimulatedMember<R> member = new SimulatedMember<>(id, isFounder, this);
-    everybody.add(member);
     members.add(member);
-    network.attach(id, member);
+    attach(member);
     return member;
   }
 
   /** A new member with an empty disk, not started; null if there have been too many. */
   SimulatedMember<R> hire() {
-    return everybody.size() + 1 < Observed.MAX_MEMBERS ? add(false) : null;
+    return allMachines().size() + 1 < Observed.MAX_MEMBERS ? add(false) : null;
   }
 
   /** Shuts a member down for good. */
@@ -172,28 +143,22 @@ public final class World<R> {
     return addresses.isEmpty() ? bootstrap : Members.of(addresses);
   }
 
-  /** Starts members and clients; who crashes from now on is told to {@code newOnCrash}. */
-  public void begin(Consumer<SimulatedMember<R>> newOnCrash) {
-    onCrash = newOnCrash;
+  /** Starts members and clients. */
+  public void begin() {
     members.forEach(SimulatedMember::start);
     clients.forEach(Client::thinkAndCall);
     shards.begin();
     if (setup.focus.hasLeases()) {
+      use(Feature.LEASES);
       leases = new LeaseScenario(this);
       leases.begin();
     }
   }
 
-  /** Lets time pass until then, or until something is wrong. */
-  public void runUntil(long nanos) {
-    while (verdict().violation() == null && scheduler.runNext(nanos)) {
-      // Checkers are called from within.
-    }
-  }
-
   /** No more calls of the clients, and no new faults. */
+  @Override
   public void close() {
-    open = false;
+    super.close();
     if (leases != null) {
       leases.heal();
     }
@@ -201,36 +166,13 @@ public final class World<R> {
 
   // ---------------------------------------------------------------- what the parts share
 
-  public SeededRandom chance() {
-    return chance;
-  }
-
-  public Scheduler scheduler() {
-    return scheduler;
-  }
-
-  public Trace trace() {
-    return trace;
-  }
-
   public Checkers checkers() {
     return checkers;
   }
 
-  public Marks marks() {
-    return marks;
-  }
-
-  public Verdict verdict() {
-    return checkers.verdict();
-  }
-
-  public SimulatedNetwork network() {
-    return network;
-  }
-
-  Surroundings transports() {
-    return transports;
+  @Override
+  public List<DatabaseFiles> databases() {
+    return machines.databases();
   }
 
   public Machines<R> machines() {
@@ -254,14 +196,12 @@ public final class World<R> {
     return leadership;
   }
 
+  @Override
   public Members bootstrap() {
     return bootstrap;
   }
 
-  public NodeOptions options() {
-    return options;
-  }
-
+  @Override
   public List<SimulatedMember<R>> members() {
     return members;
   }
@@ -282,27 +222,17 @@ public final class World<R> {
     return oracle;
   }
 
-  /** Whether the members run with repair on. */
-  public boolean repairs() {
-    return setup.repair;
-  }
-
   public Focus focus() {
     return setup.focus;
+  }
+
+  Set<Feature> features() {
+    return setup.features;
   }
 
   /** Whether no member ever runs with pre-vote. */
   boolean isWithoutPreVote() {
     return setup.withoutPreVote;
-  }
-
-  public long crashes() {
-    return crashes;
-  }
-
-  /** Whether clients may call. */
-  public boolean isOpen() {
-    return open;
   }
 
   /** Whether the cluster has to serve again once all is healed. */
@@ -320,38 +250,22 @@ public final class World<R> {
    * meanwhile; 0 if it is so already.
    */
   long nanosUntilOperationsAreWanted() {
-    return Math.max(0, checkers.operations().succeeded() * NANOS_PER_OPERATION - scheduler.now());
-  }
-
-  public SimulatedMember<R> member(long id) {
-    return everybody.get((int) id - 1);
-  }
-
-  public SimulatedMember<R> anyMember(SeededRandom own) {
-    return members.get(own.below(members.size()));
-  }
-
-  /** How long it takes until an agent is turned that has something to do, apart from its disk. */
-  long drawTurnDelay() {
-    return turnDelays.between(500, 20_000);
-  }
-
-  /** The same for one that takes its time. */
-  long drawLongTurnDelay() {
-    return turnDelays.between(10_000, 5_000_000);
-  }
-
-  void onCrash(SimulatedMember<R> member) {
-    crashes++;
-    onCrash.accept(member);
+    if (isQuiet) {
+      return NANOS_PER_OPERATION;
+    }
+    return Math.max(0, checkers.operations().succeeded() * NANOS_PER_OPERATION - scheduler().now());
   }
 
   /**
    * Whether the cluster could go on without this member as well, if it has to: faults from which a
    * member may rightly not recover befall a minority only.
    */
-  boolean canSpare(long member) {
-    if (setup.repair && !oracle.isReplaceable(member(member))) {
+  @Override
+  public boolean canSpare(long member) {
+    if (has(Feature.ALL_FOUNDERS) && checkers.committed().highestCommit() == 0) {
+      return false;
+    }
+    if (repairs() && !oracle.isReplaceable(member(member))) {
       return false;
     }
     return !setup.mustRecover || operator.canGoOn(id -> id != member && isSound(id));
@@ -382,16 +296,16 @@ public final class World<R> {
     private long next;
 
     Inspections(String name, long maxNanos) {
-      this.own = chance.fork(name);
+      this.own = chance().fork(name);
       this.maxNanos = maxNanos;
       this.next = own.between(0, maxNanos);
     }
 
     boolean isDue() {
-      if (scheduler.now() < next) {
+      if (scheduler().now() < next) {
         return false;
       }
-      next = scheduler.now() + own.between(0, maxNanos);
+      next = scheduler().now() + own.between(0, maxNanos);
       return true;
     }
   }
@@ -440,6 +354,7 @@ public final class World<R> {
   /**
    * The member that leads; null if nobody does. Of several the latest: the others led before it.
    */
+  @Override
   public SimulatedMember<R> leader() {
     SimulatedMember<R> latest = null;
     for (SimulatedMember<R> member : members) {
@@ -448,5 +363,22 @@ public final class World<R> {
       latest = isLater ? member : latest;
     }
     return latest;
+  }
+
+  public Figures figures() {
+    Operations operations = checkers.operations();
+    // Elsewhere they would hide that the service itself was hardly exercised.
+    boolean countsShards = setup.focus != Focus.NONE;
+    return new Figures(
+        operations.acknowledged() + (countsShards ? shards.writes() : 0),
+        operations.reads() + (countsShards ? shards.reads() : 0),
+        operations.refused(),
+        operations.unknown(),
+        checkers.elections().leaders());
+  }
+
+  /** While it is quiet, each client rests after its current burst of calls. */
+  public void setQuiet(boolean quiet) {
+    isQuiet = quiet;
   }
 }

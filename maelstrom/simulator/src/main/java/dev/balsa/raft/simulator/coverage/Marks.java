@@ -34,6 +34,9 @@ public final class Marks {
   /** Precedes a fault kind that was enabled in a run and did not take effect. */
   public static final String NO_EFFECT = "no effect: ";
 
+  /** Precedes a fault kind that took effect in a run, and a feature that was on in it. */
+  public static final String MET = "met: ";
+
   private static final List<String> EVENTS =
       List.of(
           "entries are cut off",
@@ -52,6 +55,7 @@ public final class Marks {
           "a member finds its log damaged",
           "a member's log has lost its end",
           "another directory is refused",
+          "a fault hits a transition",
           "a snapshot is installed in a joint configuration");
 
   /** What the rules exclude. */
@@ -139,6 +143,9 @@ public final class Marks {
     for (OperatorMark mark : OperatorMark.values()) {
       names.add(mark.toString());
     }
+    for (ShardEvent event : ShardEvent.values()) {
+      names.add(event.toString());
+    }
     for (Excuse excuse : Excuse.values()) {
       names.add(excuse.toString());
     }
@@ -154,6 +161,11 @@ public final class Marks {
 
   private static String words(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  }
+
+  /** The mark of a run in which this kind took effect while the feature was on. */
+  public static String met(String kind, String feature) {
+    return MET + kind + " with " + feature;
   }
 
   /** Whether the rules exclude the situation of this name. */
@@ -250,6 +262,11 @@ public final class Marks {
   /** A member does not start from its disk: for what is there, or for what is missing. */
   public void onDamageFound(boolean isMissing) {
     onOther(isMissing ? "a member's log has lost its end" : "a member finds its log damaged", true);
+  }
+
+  /** A fault was aimed at a member in a transition. */
+  public void onAmbush() {
+    onOther("a fault hits a transition", true);
   }
 
   /** Peers refuse a member for its directory. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.simulator.check.Observed;
+import java.util.List;
 
 /** A member, as its disk sees it. */
 public interface DiskOwner {
@@ -14,6 +15,9 @@ public interface DiskOwner {
 
   /** Each holds a file open. */
   int snapshotsBeingSent();
+
+  /** The indexes of this group's snapshots that it is sending. */
+  List<Long> indexesBeingSent(long group);
 
   /** How many groups it may run beside the main one; each can have a snapshot file open. */
   int otherGroups();

@@ -7,8 +7,9 @@ import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Tombstone;
-import dev.balsa.raft.simulator.check.Checker;
+import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.Durability;
+import dev.balsa.raft.simulator.check.Groups;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.DirectoryState;
@@ -19,26 +20,87 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StorageFinding;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
 /** A log engine whose every promise is noted, so that the checkers can hold it to them. */
-public final class ObservedLogEngine implements LogEngine {
+public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   private final LogEngine delegate;
-  private final Observed member;
-  private final Checker checker;
+  private final Groups groups;
+
+  /** By group: its latest run. */
+  private final Map<Long, Watch> watches = new LinkedHashMap<>();
+
+  /** Those with a write that has not ended. */
+  private final List<Watch> writing = new ArrayList<>();
+
+  /** Of the group whose log is read back at the start; null if there is none. */
+  private Observed member;
+
+  private Checkers checker;
+
   private final SimulatedDisk disk;
   private boolean isWriting;
   private boolean hasRecovered;
 
-  public ObservedLogEngine(
-      LogEngine delegate, Observed member, Checker checker, SimulatedDisk disk) {
+  public ObservedLogEngine(LogEngine delegate, Groups groups, SimulatedDisk disk) {
     this.delegate = delegate;
-    this.member = member;
-    this.checker = checker;
+    this.groups = groups;
     this.disk = disk;
+  }
+
+  /** Watches {@link Observed#GROUP} with these checkers, and reads its log back at the start. */
+  public Watch watchService(Observed newMember, Checkers checkers) {
+    member = newMember;
+    checker = checkers;
+    watches.put(Observed.GROUP, new Watch(Observed.GROUP, member, checkers));
+    return watch(Observed.GROUP);
+  }
+
+  private boolean isService(long group) {
+    return member != null && group == Observed.GROUP;
+  }
+
+  /** Watches a run of the group that begins now. */
+  public Watch beginWatch(long group) {
+    if (!isService(group)) {
+      watches.put(group, new Watch(group, groups, this));
+    }
+    return watch(group);
+  }
+
+  /** Null unless the group has been started in this process. */
+  public Watch watch(long group) {
+    return watches.get(group);
+  }
+
+  @Override
+  public long member() {
+    return disk.volume().member();
+  }
+
+  @Override
+  public Map<Long, Observed> logs() {
+    return disk.volume().logs;
+  }
+
+  @Override
+  public boolean mayHaveLostCompaction() {
+    return disk.mayHaveLostCompaction();
+  }
+
+  @Override
+  public Entry read(long group, long index) {
+    try {
+      return delegate.read(group, new IndexRange(index, index), Integer.MAX_VALUE).get(0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Everything that a log engine has of the main group, as a model. */
@@ -81,10 +143,15 @@ public final class ObservedLogEngine implements LogEngine {
   }
 
   @Override
+  public Set<Long> formerClusterIds() throws IOException {
+    return delegate.formerClusterIds();
+  }
+
+  @Override
   public RecoveredLog recover(long group) throws IOException {
     RecoveredLog recovered = delegate.recover(group);
     // Only the first call is a start; a deletion later looks at the feature levels of all groups.
-    if (group != Observed.GROUP || hasRecovered) {
+    if (!isService(group) || hasRecovered) {
       return recovered;
     }
     hasRecovered = true;
@@ -114,7 +181,9 @@ public final class ObservedLogEngine implements LogEngine {
   @Override
   public void bootstrap(long group, SnapshotMetadata snapshot) throws IOException {
     delegate.bootstrap(group, snapshot);
-    member.onStarted(new MemberLog(snapshot));
+    if (isService(group)) {
+      member.onStarted(new MemberLog(snapshot));
+    }
   }
 
   @Override
@@ -138,6 +207,12 @@ public final class ObservedLogEngine implements LogEngine {
 
   @Override
   public Submission submitChanges(List<GroupChange> changes) throws IOException {
+    for (GroupChange change : changes) {
+      if (change.first() == null) {
+        // Whether or not the deletion survives a crash, the log owes nothing any more.
+        logs().remove(change.group());
+      }
+    }
     return observe(delegate.submitChanges(changes), List.of());
   }
 
@@ -189,10 +264,11 @@ public final class ObservedLogEngine implements LogEngine {
   }
 
   private void onVouched(List<GroupWrite> writes) {
-    member.onWritten();
+    writing.forEach(watch -> watch.observed().onWritten());
+    writing.clear();
     for (GroupWrite write : writes) {
-      if (write.group() == Observed.GROUP && write.persist().mustSync()) {
-        checker.onVouched(member, disk.isSynced());
+      if (write.persist().mustSync() && watch(write.group()) != null) {
+        watch(write.group()).onVouched(disk.isSynced());
         return;
       }
     }
@@ -200,11 +276,10 @@ public final class ObservedLogEngine implements LogEngine {
 
   private void noteBegin(List<GroupWrite> writes) {
     for (GroupWrite write : writes) {
-      if (write.group() == Observed.GROUP) {
-        checker.onWrite(member, write.persist());
-        member.onWriting(write.persist());
-      } else {
-        disk.writeCheck(write.group()).run();
+      disk.writeCheck(write.group()).run();
+      Watch watch = watch(write.group());
+      if (watch != null && watch.onWrite(write.persist())) {
+        writing.add(watch);
       }
     }
   }
@@ -291,7 +366,7 @@ public final class ObservedLogEngine implements LogEngine {
 
   @Override
   public SnapshotStore snapshots() {
-    return new ObservedSnapshotStore(delegate.snapshots(), member, checker, disk);
+    return new ObservedSnapshotStore(delegate.snapshots(), this::watch, disk);
   }
 
   @Override

@@ -3,14 +3,15 @@ package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
-import dev.balsa.raft.simulator.check.Checker;
-import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.LongFunction;
 
 /** A snapshot store that tells the checkers before it writes or removes anything. */
 record ObservedSnapshotStore(
-    SnapshotStore delegate, Observed member, Checker checker, SimulatedDisk disk)
+    SnapshotStore delegate, LongFunction<Watch> watches, SimulatedDisk disk)
     implements SnapshotStore {
   @Override
   public Sink create(long group, SnapshotMetadata snapshot) throws IOException {
@@ -34,11 +35,14 @@ record ObservedSnapshotStore(
 
   @Override
   public void retainFrom(long group, EntryId id) throws IOException {
-    if (group == Observed.GROUP) {
-      checker.onRemovingSnapshots(member, id);
+    Watch watch = watches.apply(group);
+    if (watch != null) {
+      watch.onRemovingSnapshots(id);
     }
     disk.writeCheck(group).run();
+    List<Path> read = disk.filesBeingSent(group);
     delegate.retainFrom(group, id);
+    disk.requireKept(read);
   }
 
   @Override

@@ -3,7 +3,8 @@ package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.simulator.check.Checkers;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.check.BoundedResources;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
@@ -24,11 +25,9 @@ import dev.balsa.raft.wal.sim.SimulatedCrash;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.EnumSet;
+import java.util.ArrayList;
 import java.util.HexFormat;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.function.ObjLongConsumer;
 import java.util.function.UnaryOperator;
 
@@ -52,11 +51,15 @@ public final class SimulatedDisk {
   private final DiskOwner owner;
   private final Trace trace;
   private final Marks marks;
-  private final Checkers checkers;
+  private final Verdict verdict;
+  private final BoundedResources resources;
   private final SeededRandom chance;
   private final DiskPace pace;
   private final DataCorruption data;
-  private SimulatedFileSystem files = new SimulatedFileSystem();
+  private Volume volume;
+
+  /** Those of the volume. */
+  private SimulatedFileSystem files;
 
   /** The number of the I/O in which the power fails, 0 if it does not. */
   private long crashAt;
@@ -70,19 +73,12 @@ public final class SimulatedDisk {
   /** What such a crash leaves of what was not synced. */
   private CrashMode crashMode = CrashMode.LOSE_ALL;
 
-  private String cluster = "simulation";
   private boolean crashed;
-
-  /** Why it may not hold what was written. Beside a quorum whose disks have none. */
-  private final EnumSet<Ailment> ailments = EnumSet.noneOf(Ailment.class);
 
   /** Whether the disk has refused something since it was opened, and the member may stop for it. */
   private boolean hasFailed;
 
   private boolean stalled;
-
-  /** The number of the latest start of this directory. */
-  private long lastStart;
 
   /** Whether syncs do nothing, and say that they did. */
   private boolean lies;
@@ -95,25 +91,27 @@ public final class SimulatedDisk {
   /** Called when the disk fills up under a write of the state file; null if it does not. */
   private Runnable onFullAtFinding;
 
-  /** The log's files with writes that were not synced, in this life or one before. */
-  private final Set<Path> unsynced = new LinkedHashSet<>();
-
   /** What the log changed last, and most likely changes next. */
   private Path lastOfLog;
 
   /** The file that {@link #damage} hit last; null if none. */
   private Path damagedFile;
 
-  /** That of the log that was opened last; 0 before the first. */
-  private long incarnation;
-
   public SimulatedDisk(
-      DiskOwner owner, SeededRandom chance, Trace trace, Marks marks, Checkers checkers) {
+      DiskOwner owner,
+      SeededRandom chance,
+      Trace trace,
+      Marks marks,
+      Verdict verdict,
+      NodeOptions options) {
     this.member = owner.id();
     this.owner = owner;
     this.trace = trace;
     this.marks = marks;
-    this.checkers = checkers;
+    this.verdict = verdict;
+    this.resources = new BoundedResources(verdict, options);
+    this.volume = Volume.empty(member);
+    this.files = volume.files();
     this.chance = chance.fork("disk", member);
     this.pace = new DiskPace(chance.fork("disk latencies", member));
     this.data = new DataCorruption(this, owner);
@@ -192,8 +190,8 @@ public final class SimulatedDisk {
 
   /** The disk, which is to be empty, will be that of a member of another cluster. */
   public void estrange() {
-    cluster = "another cluster";
-    ailments.add(Ailment.FOREIGN);
+    volume.cluster = "another cluster";
+    volume.ailments.add(Ailment.FOREIGN);
   }
 
   /** Nothing will fail any more. */
@@ -240,9 +238,7 @@ public final class SimulatedDisk {
   private void countOpenFiles() {
     // With repair on, the scrub has a file open, and a snapshot may be verified meanwhile.
     int sent = owner.snapshotsBeingSent() + owner.otherGroups() + (owner.repairs() ? 2 : 0);
-    checkers
-        .resources()
-        .onOpenFiles(owner.observed(), files.openFiles() + 1 - sent, this::segments);
+    resources.onOpenFiles(owner.observed(), files.openFiles() + 1 - sent, this::segments);
   }
 
   Runnable writeCheck(long group) {
@@ -254,6 +250,27 @@ public final class SimulatedDisk {
     String prefix = HexFormat.of().toHexDigits(group) + "-";
     return files.files().stream()
         .anyMatch(file -> file.getFileName().toString().startsWith(prefix) && !isSetAside(file));
+  }
+
+  /** The snapshot files of this group that peers are reading. */
+  List<Path> filesBeingSent(long group) {
+    List<Path> found = new ArrayList<>();
+    for (long index : owner.indexesBeingSent(group)) {
+      String prefix = HexFormat.of().toHexDigits(group) + "-" + HexFormat.of().toHexDigits(index);
+      Damage.files(files, Damage.SNAPSHOT_SUFFIX).stream()
+          .filter(file -> file.getFileName().toString().startsWith(prefix))
+          .forEach(found::add);
+    }
+    return found;
+  }
+
+  /** Not every file system lets a reader go on with a deleted file. */
+  void requireKept(List<Path> read) {
+    // A file that replaces a corrupt one has its name, and no reader.
+    if (!owner.repairs() && !read.isEmpty() && !files.files().containsAll(read)) {
+      verdict.violated(
+          Property.DURABILITY, "member " + member + " deletes " + read + " while a peer reads it");
+    }
   }
 
   private long segments() {
@@ -281,9 +298,9 @@ public final class SimulatedDisk {
     pace.onChange(operation);
     // By the name under which a file was opened: a segment was a spare.
     if (operation == Operation.WRITE) {
-      unsynced.add(path);
+      volume.unsynced.add(path);
     } else if (operation == Operation.FORCE || operation == Operation.DELETE) {
-      unsynced.remove(path);
+      volume.unsynced.remove(path);
     }
   }
 
@@ -309,53 +326,54 @@ public final class SimulatedDisk {
     isStarted = false;
     LogDirectory directory = Wal.in(config.withRepair(owner.repairs()), chance);
     if (!directory.isFormatted()) {
-      directory.format(founders.clusterId(cluster), member);
+      directory.format(
+          volume.clusterId == 0 ? founders.clusterId(volume.cluster) : volume.clusterId,
+          volume.member());
     }
     LogEngine engine = directory.open();
     long opened = engine.identity().member().incarnation();
-    if (owner.repairs() && incarnation != 0 && opened != incarnation) {
+    if (owner.repairs() && volume.incarnation != 0 && opened != volume.incarnation) {
+      volume.logs.clear();
       owner.onReplaced();
       forgetFaults();
     }
-    incarnation = opened;
+    volume.incarnation = opened;
     requireCounted(engine.identity().bootEpoch());
     return engine;
   }
 
   /** Each start is counted durably before the member speaks: peers tell copies by it. */
   private void requireCounted(long start) throws LostWritesException {
-    if (start <= lastStart && isForgetful()) {
-      throw new LostWritesException("start " + lastStart);
+    if (start <= volume.lastStart && isForgetful()) {
+      throw new LostWritesException("start " + volume.lastStart);
     }
-    if (start <= lastStart) {
-      checkers
-          .verdict()
-          .violated(
-              Property.DURABILITY,
-              "member " + member + " counts start " + start + " after " + lastStart);
+    if (start <= volume.lastStart) {
+      verdict.violated(
+          Property.DURABILITY,
+          "member " + member + " counts start " + start + " after " + volume.lastStart);
     }
-    lastStart = start;
+    volume.lastStart = start;
   }
 
   /** The member runs, and has read everything that it needs. */
   public void onStarted() {
     isStarted = true;
-    ailments.remove(Ailment.TORN);
+    volume.ailments.remove(Ailment.TORN);
     if (owner.repairs()) {
-      ailments.remove(Ailment.INCOMPLETE);
+      volume.ailments.remove(Ailment.INCOMPLETE);
     }
   }
 
   private void forgetFaults() {
-    ailments.removeIf(ailment -> ailment != Ailment.FORGETFUL || !lies);
+    volume.ailments.removeIf(ailment -> ailment != Ailment.FORGETFUL || !lies);
     data.setPending(false);
-    lastStart = 0;
+    volume.lastStart = 0;
   }
 
   /** With repair on: a disk is trusted again once its corrupt file is no longer in use. */
   public void noticeRepair() {
-    if (ailments.contains(Ailment.DAMAGED) && !files.files().contains(damagedFile)) {
-      ailments.remove(Ailment.DAMAGED);
+    if (volume.ailments.contains(Ailment.DAMAGED) && !files.files().contains(damagedFile)) {
+      volume.ailments.remove(Ailment.DAMAGED);
     }
   }
 
@@ -378,7 +396,7 @@ public final class SimulatedDisk {
 
   /** Repair may skip a corrupt compaction record if later records restate the term and vote. */
   boolean mayHaveLostCompaction() {
-    return owner.repairs() && ailments.contains(Ailment.DAMAGED);
+    return owner.repairs() && volume.ailments.contains(Ailment.DAMAGED);
   }
 
   public DataCorruption data() {
@@ -391,7 +409,7 @@ public final class SimulatedDisk {
 
   /** That of the log that was opened last; 0 before the first. */
   public long incarnation() {
-    return incarnation;
+    return volume.incarnation;
   }
 
   /** The settings of every simulated log. */
@@ -424,7 +442,7 @@ public final class SimulatedDisk {
    */
   public CrashMode crash(CrashMode wanted) {
     CrashMode mode = crashed ? crashMode : wanted;
-    boolean isInTheMidst = crashed || !unsynced.isEmpty();
+    boolean isInTheMidst = crashed || !volume.unsynced.isEmpty();
     if (isInTheMidst && reorders(mode) && !mayAil(Ailment.TORN)) {
       mode = CrashMode.KEEP_PREFIX;
     }
@@ -432,7 +450,7 @@ public final class SimulatedDisk {
     crashed = false;
     pace.onChange(null);
     if (mode != CrashMode.KEEP_ALL) {
-      unsynced.clear();
+      volume.unsynced.clear();
     }
     marks.onCrash(mode);
     trace.note("crash", member, mode.ordinal(), mode.toString());
@@ -459,7 +477,7 @@ public final class SimulatedDisk {
   private boolean mayAil(Ailment ailment) {
     boolean mayAil = isDoubtful() || owner.canBeSpared();
     if (mayAil) {
-      ailments.add(ailment);
+      volume.ailments.add(ailment);
     }
     return mayAil;
   }
@@ -504,9 +522,7 @@ public final class SimulatedDisk {
 
   /** What a power cut now would leave, for later. */
   public SimulatedFileSystem backup() {
-    SimulatedFileSystem copy = files.copy();
-    copy.crash(CrashMode.LOSE_ALL, SeededRandom.ofSeed(0));
-    return copy;
+    return volume.image();
   }
 
   /** Whether it may get another content, as far as the cluster is concerned. */
@@ -516,32 +532,41 @@ public final class SimulatedDisk {
 
   /** From now on this is what the member finds; it is down. */
   public void replace(SimulatedFileSystem other) {
-    files.observe(null);
-    files = other;
-    files.observe(this::before);
-    unsynced.clear();
-    lastStart = 0;
-    incarnation = 0;
+    Volume next = new Volume(member, volume.cluster, other);
+    next.ailments.addAll(volume.ailments);
+    mount(next);
     if (owner.repairs()) {
       forgetFaults();
     } else {
-      ailments.add(Ailment.FOREIGN);
+      volume.ailments.add(Ailment.FOREIGN);
     }
+  }
+
+  /** Takes the volume out, and puts another in. The member is down. */
+  public void mount(Volume other) {
+    files.observe(null);
+    volume = other;
+    files = other.files();
+    files.observe(this::before);
+  }
+
+  public Volume volume() {
+    return volume;
   }
 
   /** Whether the directory is not the one that the member had. */
   public boolean isForeign() {
-    return ailments.contains(Ailment.FOREIGN);
+    return volume.ailments.contains(Ailment.FOREIGN);
   }
 
   /** Whether the log may rightly refuse to open, or lack what it was told is written. */
   public boolean isDoubtful() {
-    return !ailments.isEmpty();
+    return !volume.ailments.isEmpty();
   }
 
   /** Whether the log may lack what it was told is written, and nothing shows it. */
   public boolean isForgetful() {
-    return ailments.contains(Ailment.FORGETFUL);
+    return volume.ailments.contains(Ailment.FORGETFUL);
   }
 
   /** Whether the log could not be opened for something that may pass. */
@@ -558,7 +583,7 @@ public final class SimulatedDisk {
   public boolean isToldBy(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       Throwable told = cause;
-      if (ailments.stream().anyMatch(ailment -> ailment.isToldBy(told))
+      if (volume.ailments.stream().anyMatch(ailment -> ailment.isToldBy(told))
           || (data.isPending() && told instanceof CorruptDataException)) {
         return true;
       }
@@ -581,11 +606,9 @@ public final class SimulatedDisk {
         return recovered == null ? null : ObservedLogEngine.read(wal, owner.observed(), recovered);
       }
     } catch (IOException e) {
-      checkers
-          .verdict()
-          .violated(
-              Property.DURABILITY,
-              "the disk of member " + member + " cannot be read: " + Verdict.describe(e));
+      verdict.violated(
+          Property.DURABILITY,
+          "the disk of member " + member + " cannot be read: " + Verdict.describe(e));
       return null;
     }
   }

@@ -3,11 +3,13 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -48,8 +50,18 @@ public final class DatabaseFaults {
     return member.database().exists() ? () -> replace(world, member, backup) : null;
   }
 
-  /** Only if a quorum keeps its state, which the member may have to fetch. */
+  /** A member's database is overwritten. An operator deletes it when it does not open. */
+  public static @Nullable Runnable corrupt(World<?> world, SeededRandom chance) {
+    return change(world, world.anyMember(chance), DatabaseFiles::corrupt) ? Fault.BY_ITSELF : null;
+  }
+
   private static boolean replace(World<?> world, SimulatedMember<?> member, FileImage content) {
+    return change(world, member, files -> files.replace(content));
+  }
+
+  /** Only if a quorum keeps its state, which the member may have to fetch. */
+  private static boolean change(
+      World<?> world, SimulatedMember<?> member, Consumer<DatabaseFiles> fault) {
     boolean isAllowed =
         world.isOpen()
             && member.isUp()
@@ -58,7 +70,7 @@ public final class DatabaseFaults {
             && world.operator().canGoOn(id -> id != member.id() && world.isSound(id));
     if (isAllowed) {
       member.crash(CrashMode.KEEP_ALL);
-      member.database().replace(content);
+      fault.accept(member.database());
       world.trace().note("other db", member.id(), 0, "");
     }
     return isAllowed;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.fault;
 
-import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.List;
@@ -18,21 +18,21 @@ public final class DiskFaults {
   private DiskFaults() {}
 
   /** Now and then a sync takes long, everywhere. */
-  public static Runnable slow(World<?> world, SeededRandom chance) {
+  public static Runnable slow(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(2, 1_000);
     world.members().forEach(member -> member.disk().slowOneIn(oneIn));
     return () -> world.members().forEach(member -> member.disk().slowOneIn(0));
   }
 
   /** The disk of one member, often the leader, does nothing for a while. */
-  public static Runnable stall(World<?> world, SeededRandom chance) {
+  public static Runnable stall(Cluster<?> world, SeededRandom chance) {
     SimulatedDisk disk = Victims.often(world, chance).disk();
     disk.stall(true);
     return () -> disk.stall(false);
   }
 
-  private static Runnable error(World<?> world, SeededRandom chance, Operation operation) {
-    SimulatedMember<?> member = Victims.often(world, chance);
+  private static Runnable error(Cluster<?> world, SeededRandom chance, Operation operation) {
+    Machine member = Victims.often(world, chance);
     if (!member.isRunning()) {
       return null;
     }
@@ -41,76 +41,76 @@ public final class DiskFaults {
   }
 
   /** The next write fails. */
-  public static Runnable writeError(World<?> world, SeededRandom chance) {
+  public static Runnable writeError(Cluster<?> world, SeededRandom chance) {
     return error(world, chance, Operation.WRITE);
   }
 
   /** The next sync fails; what it should have made durable is in the cache alone. */
-  public static Runnable syncError(World<?> world, SeededRandom chance) {
+  public static Runnable syncError(Cluster<?> world, SeededRandom chance) {
     return error(world, chance, Operation.FORCE);
   }
 
   /** The next read fails; one after it does not. */
-  public static Runnable readError(World<?> world, SeededRandom chance) {
+  public static Runnable readError(Cluster<?> world, SeededRandom chance) {
     return error(world, chance, Operation.READ);
   }
 
-  private static Runnable damage(World<?> world, SeededRandom chance, Damage damage) {
-    SimulatedMember<?> member = Victims.often(world, chance);
+  private static Runnable damage(Cluster<?> world, SeededRandom chance, Damage damage) {
+    Machine member = Victims.often(world, chance);
     // While a member starts nothing may change: a start that has read everything clears the disk.
     boolean happens = member.isRunning() && member.disk().damage(damage, chance);
     return happens ? Fault.BY_ITSELF : null;
   }
 
   /** Bits flip in the log or in a snapshot. */
-  public static Runnable rot(World<?> world, SeededRandom chance) {
+  public static Runnable rot(Cluster<?> world, SeededRandom chance) {
     return damage(world, chance, Damage.ROT);
   }
 
   /** A sector is lost. */
-  public static Runnable badSector(World<?> world, SeededRandom chance) {
+  public static Runnable badSector(Cluster<?> world, SeededRandom chance) {
     return damage(world, chance, Damage.UNREADABLE);
   }
 
   /** A sector comes to hold zeros. */
-  public static Runnable zeroedSector(World<?> world, SeededRandom chance) {
+  public static Runnable zeroedSector(Cluster<?> world, SeededRandom chance) {
     return damage(world, chance, Damage.ZEROED);
   }
 
   /** A segment or a snapshot is removed. */
-  public static Runnable lostFile(World<?> world, SeededRandom chance) {
+  public static Runnable lostFile(Cluster<?> world, SeededRandom chance) {
     return damage(world, chance, Damage.REMOVED);
   }
 
   /** For a while a disk takes only a part of each write. */
-  public static Runnable shortWrites(World<?> world, SeededRandom chance) {
+  public static Runnable shortWrites(Cluster<?> world, SeededRandom chance) {
     SimulatedDisk disk = Victims.often(world, chance).disk();
     disk.limitWrites((int) chance.logUniform(SHORTEST_WRITE, LONGEST_SHORT_WRITE));
     return () -> disk.limitWrites(Integer.MAX_VALUE);
   }
 
   /** A write lands on another one. */
-  public static Runnable strayWrite(World<?> world, SeededRandom chance) {
+  public static Runnable strayWrite(Cluster<?> world, SeededRandom chance) {
     return damage(world, chance, Damage.ASTRAY);
   }
 
   /** For a while a disk claims to write, and does so only when that is over. */
-  public static Runnable lie(World<?> world, SeededRandom chance) {
+  public static Runnable lie(Cluster<?> world, SeededRandom chance) {
     SimulatedDisk disk = Victims.often(world, chance).disk();
     return disk.beginToLie() ? disk::endToLie : null;
   }
 
   /** There is next to no room left on a disk, for a while. */
-  public static Runnable full(World<?> world, SeededRandom chance) {
+  public static Runnable full(Cluster<?> world, SeededRandom chance) {
     SimulatedDisk disk = Victims.often(world, chance).disk();
     disk.limitRoom(chance.logUniform(1, MAX_ROOM_LEFT));
     return disk::freeRoom;
   }
 
   /** The same on the disks of a majority. */
-  public static Runnable majorityFull(World<?> world, SeededRandom chance) {
-    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
-    List<SimulatedMember<?>> most = row.subList(0, row.size() / 2 + 1);
+  public static Runnable majorityFull(Cluster<?> world, SeededRandom chance) {
+    List<Machine> row = Victims.shuffled(world, chance);
+    List<Machine> most = row.subList(0, row.size() / 2 + 1);
     most.forEach(member -> member.disk().limitRoom(chance.logUniform(1, MAX_ROOM_LEFT)));
     return () -> most.forEach(member -> member.disk().freeRoom());
   }

@@ -3,6 +3,8 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -46,7 +48,7 @@ public final class MemberFaults {
     return chance.oneIn(2) ? CrashMode.LOSE_ALL : modes[chance.below(modes.length)];
   }
 
-  private static Runnable crash(SimulatedMember<?> member, CrashMode mode) {
+  private static Runnable crash(Machine member, CrashMode mode) {
     if (member == null || !member.isRunning()) {
       return null;
     }
@@ -55,11 +57,11 @@ public final class MemberFaults {
   }
 
   /** A member dies between two events: the process alone, or with it the power. */
-  public static Runnable crash(World<?> world, SeededRandom chance) {
+  public static Runnable crash(Cluster<?> world, SeededRandom chance) {
     return crash(world.anyMember(chance), drawMode(chance));
   }
 
-  public static Runnable leaderCrash(World<?> world, SeededRandom chance) {
+  public static Runnable leaderCrash(Cluster<?> world, SeededRandom chance) {
     return crash(world.leader(), drawMode(chance));
   }
 
@@ -67,8 +69,8 @@ public final class MemberFaults {
    * A member dies in the midst of what it does with its disk: at one of the next I/Os, or at the
    * next one of a kind, such as a rename.
    */
-  public static Runnable crashAtIo(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> member = Victims.often(world, chance);
+  public static Runnable crashAtIo(Cluster<?> world, SeededRandom chance) {
+    Machine member = Victims.often(world, chance);
     CrashMode mode = drawMode(chance);
     if (!member.isRunning()) {
       return null;
@@ -82,8 +84,8 @@ public final class MemberFaults {
   }
 
   /** A member dies where a snapshot gets its name, or what it replaces is removed. */
-  public static Runnable crashAtSnapshot(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> member = Victims.often(world, chance);
+  public static Runnable crashAtSnapshot(Cluster<?> world, SeededRandom chance) {
+    Machine member = Victims.often(world, chance);
     if (!member.isRunning()) {
       return null;
     }
@@ -95,18 +97,17 @@ public final class MemberFaults {
   }
 
   /** A member dies again and again, as soon as it runs. */
-  public static Runnable killLoop(World<?> world, SeededRandom chance) {
+  public static Runnable killLoop(Cluster<?> world, SeededRandom chance) {
     return killLoop(world, chance, world.anyMember(chance));
   }
 
-  public static Runnable killLoop(World<?> world, SeededRandom chance, SimulatedMember<?> member) {
+  public static Runnable killLoop(Cluster<?> world, SeededRandom chance, Machine member) {
     boolean[] ended = new boolean[1];
     kill(world, chance, member, ended);
     return () -> ended[0] = true;
   }
 
-  private static void kill(
-      World<?> world, SeededRandom chance, SimulatedMember<?> member, boolean[] ended) {
+  private static void kill(Cluster<?> world, SeededRandom chance, Machine member, boolean[] ended) {
     if (ended[0]) {
       return;
     }
@@ -124,21 +125,21 @@ public final class MemberFaults {
   }
 
   /** Everybody dies at once, and what was not synced is lost. */
-  public static Runnable powerCut(World<?> world, SeededRandom chance) {
+  public static Runnable powerCut(Cluster<?> world, SeededRandom chance) {
     cutPower(world, chance, CrashMode.LOSE_ALL);
     return Fault.BY_ITSELF;
   }
 
   /** Everybody dies at once, and something of what was not synced is on the disks. */
-  public static Runnable tornPowerCut(World<?> world, SeededRandom chance) {
+  public static Runnable tornPowerCut(Cluster<?> world, SeededRandom chance) {
     CrashMode[] modes = CrashMode.values();
     cutPower(world, chance, modes[1 + chance.below(modes.length - 1)]);
     return Fault.BY_ITSELF;
   }
 
   /** Half of the time in the midst of what one of them does with its disk. */
-  private static void cutPower(World<?> world, SeededRandom chance, CrashMode mode) {
-    List<? extends SimulatedMember<?>> members = world.members();
+  private static void cutPower(Cluster<?> world, SeededRandom chance, CrashMode mode) {
+    List<? extends Machine> members = world.members();
     Runnable all =
         () -> {
           // Once all is healed nobody would start them again.
@@ -150,12 +151,27 @@ public final class MemberFaults {
       all.run();
       return;
     }
-    SimulatedMember<?> first = world.anyMember(chance);
+    Machine first = world.anyMember(chance);
     first.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
     first.onNextCrash(() -> world.scheduler().after(0, all));
   }
 
-  private static Runnable pause(SimulatedMember<?> member) {
+  /** A member, often the leader, is shut down in an orderly way and started again. */
+  public static Runnable close(Cluster<?> world, SeededRandom chance) {
+    return Victims.often(world, chance).close() ? Fault.BY_ITSELF : null;
+  }
+
+  /** A member needs milliseconds for each entry, or its apply hangs. */
+  public static Runnable slowApply(Cluster<?> world, SeededRandom chance) {
+    if (world.options().applyOnLoop()) {
+      return null;
+    }
+    Machine member = Victims.often(world, chance);
+    member.slowApply(chance.oneIn(3) ? Machine.HANGS : chance.logUniform(1_000_000, 200_000_000));
+    return () -> member.slowApply(0);
+  }
+
+  private static Runnable pause(Machine member) {
     if (member == null || !member.isRunning() || member.isPaused()) {
       return null;
     }
@@ -164,19 +180,19 @@ public final class MemberFaults {
   }
 
   /** A member does nothing for a while, and its clock goes on. */
-  public static Runnable pause(World<?> world, SeededRandom chance) {
+  public static Runnable pause(Cluster<?> world, SeededRandom chance) {
     return pause(world.anyMember(chance));
   }
 
-  public static Runnable leaderPause(World<?> world, SeededRandom chance) {
+  public static Runnable leaderPause(Cluster<?> world, SeededRandom chance) {
     return pause(world.leader());
   }
 
-  public static Runnable majorityPause(World<?> world, SeededRandom chance) {
-    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
-    List<SimulatedMember<?>> most = row.subList(0, row.size() / 2 + 1);
-    most.forEach(SimulatedMember::pause);
-    return () -> most.forEach(SimulatedMember::resume);
+  public static Runnable majorityPause(Cluster<?> world, SeededRandom chance) {
+    List<Machine> row = Victims.shuffled(world, chance);
+    List<Machine> most = row.subList(0, row.size() / 2 + 1);
+    most.forEach(Machine::pause);
+    return () -> most.forEach(Machine::resume);
   }
 
   /** Leadership is to be handed over, to somebody in particular or not, by whoever is asked. */

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.fault;
 
-import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.network.SimulatedNetwork.Conditions;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
@@ -20,7 +19,7 @@ public final class NetworkFaults {
 
   // ---------------------------------------------------------------- single messages
 
-  private static Runnable change(World<?> world, UnaryOperator<Conditions> to, Part part) {
+  private static Runnable change(Cluster<?> world, UnaryOperator<Conditions> to, Part part) {
     world.network().become(to.apply(world.network().conditions()));
     return () -> world.network().become(part.mended(world.network().conditions()));
   }
@@ -30,7 +29,7 @@ public final class NetworkFaults {
     Conditions mended(Conditions now);
   }
 
-  public static Runnable delay(World<?> world, SeededRandom chance) {
+  public static Runnable delay(Cluster<?> world, SeededRandom chance) {
     long longest = chance.logUniform(1_000_000, LONGEST_DELAY);
     return change(
         world,
@@ -38,38 +37,38 @@ public final class NetworkFaults {
         now -> now.withMaxDelay(Conditions.HEALTHY.maxDelayNanos()));
   }
 
-  public static Runnable loss(World<?> world, SeededRandom chance) {
+  public static Runnable loss(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(2, 1_000);
     return change(world, now -> now.withLoss(oneIn), now -> now.withLoss(0));
   }
 
-  public static Runnable duplication(World<?> world, SeededRandom chance) {
+  public static Runnable duplication(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(2, 1_000);
     return change(world, now -> now.withDuplicates(oneIn), now -> now.withDuplicates(0));
   }
 
-  public static Runnable reordering(World<?> world, SeededRandom chance) {
+  public static Runnable reordering(Cluster<?> world, SeededRandom chance) {
     return change(world, now -> now.withOrder(false), now -> now.withOrder(true));
   }
 
-  public static Runnable strays(World<?> world, SeededRandom chance) {
+  public static Runnable strays(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(10, 1_000);
     return change(world, now -> now.withStrays(oneIn), now -> now.withStrays(0));
   }
 
-  public static Runnable corruption(World<?> world, SeededRandom chance) {
+  public static Runnable corruption(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(10, 1_000);
     return change(world, now -> now.withCorruption(oneIn), now -> now.withCorruption(0));
   }
 
   /** Snapshots break off on their way: who receives them has to go on from there. */
-  public static Runnable brokenSnapshots(World<?> world, SeededRandom chance) {
+  public static Runnable brokenSnapshots(Cluster<?> world, SeededRandom chance) {
     long oneIn = chance.logUniform(2, 20);
     return change(world, now -> now.withBreaks(oneIn), now -> now.withBreaks(0));
   }
 
   /** Half of all gets lost, half arrives twice, and nothing in order. */
-  public static Runnable storm(World<?> world, SeededRandom chance) {
+  public static Runnable storm(Cluster<?> world, SeededRandom chance) {
     return change(
         world,
         now -> now.withLoss(2).withDuplicates(2).withOrder(false),
@@ -77,33 +76,67 @@ public final class NetworkFaults {
   }
 
   /** What went over the wires long ago arrives again, whoever runs at their ends by now. */
-  public static Runnable oldMessages(World<?> world, SeededRandom chance) {
+  public static Runnable oldMessages(Cluster<?> world, SeededRandom chance) {
     world.network().replay(chance, (int) chance.logUniform(1, MAX_OLD_MESSAGES));
     return Fault.BY_ITSELF;
   }
 
   /** Requests are also answered by replies of an earlier term or run. */
-  public static Runnable staleReplies(World<?> world, SeededRandom chance) {
+  public static Runnable staleReplies(Cluster<?> world, SeededRandom chance) {
     world.network().staleReplies().set(true);
     return () -> world.network().staleReplies().set(false);
   }
 
   /** Forwarded requests, their replies and offers to sleep arrive up to seconds late. */
-  public static Runnable lateRequests(World<?> world, SeededRandom chance) {
+  public static Runnable lateRequests(Cluster<?> world, SeededRandom chance) {
     world.network().staleReplies().holdBack(true);
     return () -> world.network().staleReplies().holdBack(false);
   }
 
   /** Snapshots take long enough for stops and elections to fall into their transfer. */
-  public static Runnable slowSnapshots(World<?> world, SeededRandom chance) {
+  public static Runnable slowSnapshots(Cluster<?> world, SeededRandom chance) {
     world.network().slowTransfers(true);
     return () -> world.network().slowTransfers(false);
   }
 
+  /** One member's links carry 4 KiB to 1 MiB per second. */
+  public static Runnable lowBandwidth(Cluster<?> world, SeededRandom chance) {
+    return throttle(world, Victims.often(world, chance), chance.logUniform(4 << 10, 1 << 20), 0);
+  }
+
+  /** One member's messages take up to three seconds. */
+  public static Runnable longDelay(Cluster<?> world, SeededRandom chance) {
+    return throttle(
+        world, Victims.often(world, chance), 0, chance.logUniform(LONGEST_DELAY, 3_000_000_000L));
+  }
+
+  /** Limits each of a member's links; 0 bytes per second is no limit. */
+  public static Runnable throttle(
+      Cluster<?> world, Machine one, long bytesPerSecond, long latencyNanos) {
+    List<Machine> others = List.copyOf(world.members());
+    others.forEach(
+        other -> world.network().throttle(one.id(), other.id(), bytesPerSecond, latencyNanos));
+    return () -> others.forEach(other -> world.network().throttle(one.id(), other.id(), 0, 0));
+  }
+
+  /** One member, often the leader, falls silent and closes no connection. */
+  public static Runnable silentPeer(Cluster<?> world, SeededRandom chance) {
+    return silence(world, Victims.often(world, chance));
+  }
+
+  public static Runnable silence(Cluster<?> world, Machine one) {
+    Runnable mend = isolate(world, one);
+    world.network().setSilent(one.id(), true);
+    return () -> {
+      world.network().setSilent(one.id(), false);
+      mend.run();
+    };
+  }
+
   /** A connection ends: what is on its way is lost, and whoever sends has to connect anew. */
-  public static Runnable connectionReset(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> one = world.anyMember(chance);
-    SimulatedMember<?> other = world.anyMember(chance);
+  public static Runnable connectionReset(Cluster<?> world, SeededRandom chance) {
+    Machine one = world.anyMember(chance);
+    Machine other = world.anyMember(chance);
     if (one == other) {
       return null;
     }
@@ -115,24 +148,24 @@ public final class NetworkFaults {
 
   /** Cuts wires, and mends those that it has cut. */
   private static final class Cuts {
-    private final SimulatedNetwork network;
+    private final Cluster<?> world;
     private final List<long[]> wires = new ArrayList<>();
 
-    Cuts(World<?> world) {
-      this.network = world.network();
+    Cuts(Cluster<?> world) {
+      this.world = world;
     }
 
     /** One way. */
-    public Cuts cut(SimulatedMember<?> from, SimulatedMember<?> to) {
+    public Cuts cut(Machine from, Machine to) {
       if (from != to) {
-        network.cut(from.id(), to.id());
+        world.network().cut(from.id(), to.id());
         wires.add(new long[] {from.id(), to.id()});
       }
       return this;
     }
 
     void mend() {
-      wires.forEach(wire -> network.mend(wire[0], wire[1]));
+      wires.forEach(wire -> world.mend(wire[0], wire[1]));
       wires.clear();
     }
   }
@@ -142,17 +175,17 @@ public final class NetworkFaults {
     boolean connects(int one, int other);
   }
 
-  private static Runnable partition(World<?> world, SeededRandom chance, Layout layout) {
-    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
+  private static Runnable partition(Cluster<?> world, SeededRandom chance, Layout layout) {
+    List<Machine> row = Victims.shuffled(world, chance);
     return allow(world, (one, other) -> layout.connects(row.indexOf(one), row.indexOf(other)));
   }
 
   /** Messages get through where this says so, and nowhere else. */
-  public static Runnable allow(
-      World<?> world, BiPredicate<SimulatedMember<?>, SimulatedMember<?>> connects) {
+  public static <M extends Machine> Runnable allow(
+      Cluster<? extends M> world, BiPredicate<M, M> connects) {
     Cuts cuts = new Cuts(world);
-    for (SimulatedMember<?> one : world.members()) {
-      for (SimulatedMember<?> other : world.members()) {
+    for (M one : world.members()) {
+      for (M other : world.members()) {
         if (!connects.test(one, other)) {
           cuts.cut(one, other);
         }
@@ -162,56 +195,56 @@ public final class NetworkFaults {
   }
 
   /** One member, often the leader, hears nobody and is heard by nobody. */
-  public static Runnable isolation(World<?> world, SeededRandom chance) {
+  public static Runnable isolation(Cluster<?> world, SeededRandom chance) {
     return isolate(world, Victims.often(world, chance));
   }
 
-  public static Runnable isolate(World<?> world, SimulatedMember<?> one) {
+  public static Runnable isolate(Cluster<?> world, Machine one) {
     Cuts cuts = new Cuts(world);
     world.members().forEach(other -> cuts.cut(one, other).cut(other, one));
     return cuts::mend;
   }
 
   /** Nothing gets from one to the other. */
-  public static Runnable cut(World<?> world, SimulatedMember<?> from, SimulatedMember<?> to) {
+  public static Runnable cut(Cluster<?> world, Machine from, Machine to) {
     return new Cuts(world).cut(from, to)::mend;
   }
 
   /** One member sends and hears nothing. */
-  public static Runnable deafness(World<?> world, SeededRandom chance) {
+  public static Runnable deafness(Cluster<?> world, SeededRandom chance) {
     return deafen(world, Victims.often(world, chance));
   }
 
-  public static Runnable deafen(World<?> world, SimulatedMember<?> one) {
+  public static Runnable deafen(Cluster<?> world, Machine one) {
     Cuts cuts = new Cuts(world);
     world.members().forEach(other -> cuts.cut(other, one));
     return cuts::mend;
   }
 
   /** One member hears and is not heard. */
-  public static Runnable muteness(World<?> world, SeededRandom chance) {
+  public static Runnable muteness(Cluster<?> world, SeededRandom chance) {
     return mute(world, Victims.often(world, chance));
   }
 
-  public static Runnable mute(World<?> world, SimulatedMember<?> one) {
+  public static Runnable mute(Cluster<?> world, Machine one) {
     Cuts cuts = new Cuts(world);
     world.members().forEach(other -> cuts.cut(one, other));
     return cuts::mend;
   }
 
-  public static Runnable halves(World<?> world, SeededRandom chance) {
+  public static Runnable halves(Cluster<?> world, SeededRandom chance) {
     int size = world.members().size();
     int border = 1 + chance.below(Math.max(1, size - 1));
     return partition(world, chance, (one, other) -> one < border == other < border);
   }
 
-  public static Runnable randomCuts(World<?> world, SeededRandom chance) {
+  public static Runnable randomCuts(Cluster<?> world, SeededRandom chance) {
     SeededRandom own = chance.fork("cuts");
     return partition(world, chance, (one, other) -> !own.oneIn(3));
   }
 
   /** Each member reaches a majority, and no two the same one. */
-  public static Runnable majorityRing(World<?> world, SeededRandom chance) {
+  public static Runnable majorityRing(Cluster<?> world, SeededRandom chance) {
     int size = world.members().size();
     // A majority is half of the others, and those are on both sides.
     int reach = (size / 2 + 1) / 2;
@@ -225,7 +258,7 @@ public final class NetworkFaults {
   }
 
   /** Two groups that reach each other through one member only. */
-  public static Runnable bridge(World<?> world, SeededRandom chance) {
+  public static Runnable bridge(Cluster<?> world, SeededRandom chance) {
     int middle = world.members().size() / 2;
     return partition(
         world,
@@ -234,18 +267,18 @@ public final class NetworkFaults {
   }
 
   /** Each member reaches its two neighbours only. */
-  public static Runnable chain(World<?> world, SeededRandom chance) {
+  public static Runnable chain(Cluster<?> world, SeededRandom chance) {
     return partition(world, chance, (one, other) -> Math.abs(one - other) <= 1);
   }
 
   /** One member reaches all, and nobody else reaches anybody but it. */
-  public static Runnable hub(World<?> world, SeededRandom chance) {
+  public static Runnable hub(Cluster<?> world, SeededRandom chance) {
     return partition(world, chance, (one, other) -> one == 0 || other == 0);
   }
 
   /** One member's wires lose half of everything. */
-  public static Runnable flapping(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> one = Victims.often(world, chance);
+  public static Runnable flapping(Cluster<?> world, SeededRandom chance) {
+    Machine one = Victims.often(world, chance);
     world.network().flap(one.id(), true);
     return () -> world.network().flap(one.id(), false);
   }
@@ -254,15 +287,15 @@ public final class NetworkFaults {
    * The wires of several members are stopped up one after the other, and freed in another order;
    * what was held up arrives late and all at once.
    */
-  public static Runnable swizzleClog(World<?> world, SeededRandom chance) {
-    List<SimulatedMember<?>> row = Victims.shuffled(world, chance);
+  public static Runnable swizzleClog(Cluster<?> world, SeededRandom chance) {
+    List<Machine> row = Victims.shuffled(world, chance);
     int count = 1 + chance.below(row.size());
     long step = chance.logUniform(1_000_000, 200_000_000);
     for (int i = 0; i < count; i++) {
       long id = row.get(i).id();
       world.scheduler().after(i * step, () -> clogIfOpen(world, id));
     }
-    List<SimulatedMember<?>> order = Victims.shuffled(world, chance);
+    List<Machine> order = Victims.shuffled(world, chance);
     return () -> {
       for (int i = 0; i < order.size(); i++) {
         long id = order.get(i).id();
@@ -273,7 +306,7 @@ public final class NetworkFaults {
   }
 
   /** Not once all is healed: nobody would free it again. */
-  private static void clogIfOpen(World<?> world, long id) {
+  private static void clogIfOpen(Cluster<?> world, long id) {
     if (world.isOpen()) {
       world.network().clog(id, true);
     }

@@ -9,6 +9,8 @@ import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
@@ -113,16 +115,16 @@ public final class RepairFaults {
   }
 
   /** Bits flip in snapshots on their way. */
-  public static Runnable corruptTransfers(World<?> world, SeededRandom chance) {
+  public static Runnable corruptTransfers(Cluster<?> world, SeededRandom chance) {
     world.network().corruptTransfers(() -> world.marks().on(RepairMark.CORRUPT_TRANSFER));
     return () -> world.network().corruptTransfers(null);
   }
 
   /** Each disk is full for a moment, just when its member has to store a finding. */
-  public static Runnable fullAtFinding(World<?> world, SeededRandom chance) {
-    List<SimulatedMember<?>> members = List.copyOf(world.members());
+  public static Runnable fullAtFinding(Cluster<?> world, SeededRandom chance) {
+    List<Machine> members = List.copyOf(world.members());
     List<SimulatedDisk> full = new ArrayList<>();
-    for (SimulatedMember<?> member : members) {
+    for (Machine member : members) {
       SimulatedDisk disk = member.disk();
       disk.fillAtFinding(
           () -> {

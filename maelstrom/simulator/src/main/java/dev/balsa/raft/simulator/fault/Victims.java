@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.fault;
 
-import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -12,20 +12,21 @@ import java.util.List;
 public final class Victims {
   private Victims() {}
 
-  static SimulatedMember<?> leaderOrAnybody(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> anybody = world.anyMember(chance);
-    SimulatedMember<?> leader = world.leader();
+  static <M extends Machine> M leaderOrAnybody(Cluster<? extends M> world, SeededRandom chance) {
+    M anybody = world.anyMember(chance);
+    M leader = world.leader();
     return leader == null ? anybody : leader;
   }
 
   /** The leader half of the time. */
-  public static SimulatedMember<?> often(World<?> world, SeededRandom chance) {
+  public static <M extends Machine> M often(Cluster<? extends M> world, SeededRandom chance) {
     return chance.oneIn(2) ? leaderOrAnybody(world, chance) : world.anyMember(chance);
   }
 
   /** All of them, in an order by chance. */
-  public static List<SimulatedMember<?>> shuffled(World<?> world, SeededRandom chance) {
-    List<SimulatedMember<?>> all = new ArrayList<>(world.members());
+  public static <M extends Machine> List<M> shuffled(
+      Cluster<? extends M> world, SeededRandom chance) {
+    List<M> all = new ArrayList<>(world.members());
     for (int i = all.size() - 1; i > 0; i--) {
       Collections.swap(all, i, chance.below(i + 1));
     }

@@ -28,14 +28,14 @@ final class Clients {
 
   Clients(Fleet fleet) {
     this.fleet = fleet;
-    this.chance = fleet.chance.fork("clients");
+    this.chance = fleet.chance().fork("clients");
   }
 
   /** Calls a random replica now, and goes on for ever. */
   void begin() {
-    fleet.scheduler.after(chance.between(1, MAX_PAUSE_NANOS), this::begin);
+    fleet.scheduler().after(chance.between(1, MAX_PAUSE_NANOS), this::begin);
     List<Replica> running = new ArrayList<>();
-    for (Machine machine : fleet.machines) {
+    for (Site machine : fleet.allMachines()) {
       machine.groups.keySet().stream()
           .map(machine::replica)
           .filter(Objects::nonNull)
@@ -93,8 +93,9 @@ final class Clients {
                 .whenComplete(
                     (result, failure) -> {
                       String outcome = failure == null ? " succeeds" : " fails";
-                      fleet.trace.note(
-                          "client", replica.run.id(), what + " at " + replica + outcome);
+                      fleet
+                          .trace()
+                          .note("client", replica.run.site.id(), what + " at " + replica + outcome);
                       if (failure == null) {
                         check.accept(result);
                       } else if (failure instanceof RefusedException) {

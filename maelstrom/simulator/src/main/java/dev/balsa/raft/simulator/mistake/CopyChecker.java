@@ -57,12 +57,12 @@ final class CopyChecker {
     this.fleet = fleet;
   }
 
-  private Promises of(HostRun run) {
+  private Promises of(Journals run) {
     return runs.computeIfAbsent(run.number, number -> new Promises());
   }
 
   void onTrace(Replica replica, TraceEvent event) {
-    if (event instanceof TraceEvent.Sent sent && replica.run.isAtHome()) {
+    if (event instanceof TraceEvent.Sent sent && replica.run.site.isAtHome()) {
       onSent(replica, sent.message());
     } else if (event instanceof TraceEvent.Received received && isPromise(received.message())) {
       onPromiseReceived(replica.run, received.message());
@@ -107,53 +107,55 @@ final class CopyChecker {
   }
 
   /** Until a peer has let it in, nothing that a run says has left it. */
-  void onLetIn(HostRun run) {
+  void onLetIn(Journals run) {
     of(run).isLetIn = true;
     of(run).made.forEach(founding -> count(run.volume, founding));
   }
 
-  private void count(Volume volume, Founding founding) {
+  private void count(TrackedVolume volume, Founding founding) {
     if (isOutdated(volume, founding)) {
       volume.hasPromisedWhileOutdated = true;
-      rolledBack.computeIfAbsent(founding, any -> new TreeSet<>()).add(volume.member);
-      fleet.marks.on(OperatorMark.OLDER_COPY_VOTES);
-      fleet.trace.note("undetected", volume.member, volume.toString());
+      rolledBack.computeIfAbsent(founding, any -> new TreeSet<>()).add(volume.member());
+      fleet.marks().on(OperatorMark.OLDER_COPY_VOTES);
+      fleet.trace().note("undetected", volume.member(), volume.toString());
     }
-    volume.promises.put(founding, counts.merge(new Seat(volume.member, founding), 1L, Long::sum));
+    volume.promises.put(founding, counts.merge(new Seat(volume.member(), founding), 1L, Long::sum));
   }
 
-  private boolean isOutdated(Volume volume, Founding founding) {
+  private boolean isOutdated(TrackedVolume volume, Founding founding) {
     Long own = volume.promises.get(founding);
-    return own != null && own < counts.getOrDefault(new Seat(volume.member, founding), 0L);
+    return own != null && own < counts.getOrDefault(new Seat(volume.member(), founding), 0L);
   }
 
   /** Whether another directory has made a promise for this member that this one lacks. */
-  boolean isOutdated(Volume volume) {
+  boolean isOutdated(TrackedVolume volume) {
     return volume.promises.keySet().stream().anyMatch(founding -> isOutdated(volume, founding));
   }
 
-  private void onPromiseReceived(HostRun receiver, Message message) {
-    HostRun sender = fleet.machine(message.from()).run();
+  private void onPromiseReceived(Journals receiver, Message message) {
+    Journals sender = fleet.member(message.from()).program();
     long incarnation = message.route().from().incarnation();
-    if (sender == null || sender.volume.incarnation != incarnation) {
+    if (sender == null || sender.volume.incarnation() != incarnation) {
       return;
     }
     Integer before = of(receiver).received.put(incarnation, sender.number);
     if (before != null && !sender.volume.runs.contains(before)) {
-      fleet.verdict.violated(
-          Property.IDENTITY,
-          receiver.volume
-              + " has seen another copy of "
-              + sender.volume
-              + " take part, and accepts "
-              + message);
+      fleet
+          .verdict()
+          .violated(
+              Property.IDENTITY,
+              receiver.volume
+                  + " has seen another copy of "
+                  + sender.volume
+                  + " take part, and accepts "
+                  + message);
     }
   }
 
   /** This volume is treated as out of date. */
-  void onHarm(Volume volume, String what) {
+  void onHarm(TrackedVolume volume, String what) {
     boolean isOriginal =
-        fleet.foundings.isReal(volume.foundings.getOrDefault(OperatorRun.MAIN, Founding.NONE))
+        fleet.foundings.isReal(volume.foundings.getOrDefault(Mistake.MAIN, Founding.NONE))
             && !volume.isCorrupt
             && !volume.hasPromisedWhileOutdated
             && !isOutdated(volume);
@@ -183,10 +185,10 @@ final class CopyChecker {
   void violatedUnlessForked(Collection<Founding> foundings, Property property, String detail) {
     if (foundings.stream().anyMatch(this::isRolledBack)) {
       isForked = true;
-      fleet.marks.on(Excuse.COPY_LOSES_WRITES);
-      fleet.trace.note("excused", 0, property + ": " + detail.lines().findFirst().orElse(""));
+      fleet.marks().on(Excuse.COPY_LOSES_WRITES);
+      fleet.trace().note("excused", 0, property + ": " + detail.lines().findFirst().orElse(""));
     } else {
-      fleet.verdict.violated(property, detail);
+      fleet.verdict().violated(property, detail);
     }
   }
 }

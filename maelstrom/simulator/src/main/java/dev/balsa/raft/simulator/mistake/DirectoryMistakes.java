@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
@@ -20,53 +21,53 @@ final class DirectoryMistakes {
   private final SeededRandom chance;
 
   /** The volumes that the operator has taken out, by machine. */
-  private final Map<Machine, Volume> originals = new LinkedHashMap<>();
+  private final Map<Site, TrackedVolume> originals = new LinkedHashMap<>();
 
-  DirectoryMistakes(Fleet fleet, Recovery recovery, Turbulence turbulence) {
+  DirectoryMistakes(Fleet fleet, Turbulence turbulence, SeededRandom chance) {
     this.fleet = fleet;
-    this.recovery = recovery;
+    this.recovery = fleet.recovery;
     this.turbulence = turbulence;
-    this.chance = fleet.chance.fork("directories");
+    this.chance = chance;
   }
 
   /** Between {@code least} and {@code most} of the members' machines, in random order. */
-  private List<Machine> choose(int least, int most) {
-    List<Machine> left = new ArrayList<>(fleet.homes());
-    List<Machine> chosen = new ArrayList<>();
+  private List<Site> choose(int least, int most) {
+    List<Site> left = new ArrayList<>(fleet.members());
+    List<Site> chosen = new ArrayList<>();
     for (long count = chance.between(least, most); count > 0; count--) {
       chosen.add(left.remove(chance.below(left.size())));
     }
     return chosen;
   }
 
-  private List<Machine> anySet() {
-    return choose(1, fleet.homes().size());
+  private List<Site> anySet() {
+    return choose(1, fleet.members().size());
   }
 
-  private List<Machine> quorumButNotAll() {
-    return choose(fleet.minority() + 1, fleet.homes().size() - 1);
+  private List<Site> quorumButNotAll() {
+    return choose(fleet.minority() + 1, fleet.members().size() - 1);
   }
 
-  private List<Machine> allBut(List<Machine> some) {
-    return fleet.homes().stream().filter(machine -> !some.contains(machine)).toList();
+  private List<Site> allBut(List<Site> some) {
+    return fleet.members().stream().filter(machine -> !some.contains(machine)).toList();
   }
 
-  private void replace(Machine machine, Volume other) {
+  private void replace(Site machine, TrackedVolume other) {
     originals.putIfAbsent(machine, machine.volume());
     machine.mount(other);
   }
 
-  private void empty(List<Machine> machines, String cluster) {
-    machines.forEach(machine -> replace(machine, fleet.emptyVolume(machine.address, cluster)));
+  private void empty(List<Site> machines, String cluster) {
+    machines.forEach(machine -> replace(machine, fleet.emptyVolume(machine.id(), cluster)));
   }
 
   /** Any set of members starts with empty volumes, at times while the others restart. */
   void emptyAny() {
-    List<Machine> emptied = anySet();
+    List<Site> emptied = anySet();
     if (chance.oneIn(2)) {
-      fleet.homes().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
+      fleet.members().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
     }
-    empty(emptied, Fleet.CLUSTER);
+    empty(emptied, Volume.CLUSTER);
     turbulence.last();
     recovery.requireAccidentStops(allBut(emptied));
     returnDisks();
@@ -76,11 +77,11 @@ final class DirectoryMistakes {
    * All are emptied. The first real disk to return has a corrupt state file, so it needs a proof.
    */
   void emptyAllAndCorruptOne() {
-    List<Machine> all = choose(fleet.homes().size(), fleet.homes().size());
-    Volume first = all.get(0).volume();
-    empty(all, Fleet.CLUSTER);
+    List<Site> all = choose(fleet.members().size(), fleet.members().size());
+    TrackedVolume first = all.get(0).volume();
+    empty(all, Volume.CLUSTER);
     turbulence.last();
-    if (fleet.options.repair()) {
+    if (fleet.options().repair()) {
       first.corruptStateFile();
     }
     returnDisks();
@@ -88,12 +89,12 @@ final class DirectoryMistakes {
 
   /** One member is emptied and told to join, while all restart. It must not stay unnoticed. */
   void emptyAndJoin() {
-    Machine emptied = choose(1, 1).get(0);
-    Map<Long, Machine.Placement> before = new TreeMap<>(emptied.groups);
-    emptied.groups.replaceAll((group, was) -> new Machine.Placement(was.members(), true));
-    fleet.homes().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
-    empty(List.of(emptied), Fleet.CLUSTER);
-    if (fleet.options.repair()) {
+    Site emptied = choose(1, 1).get(0);
+    Map<Long, Site.Placement> before = new TreeMap<>(emptied.groups);
+    emptied.groups.replaceAll((group, was) -> new Site.Placement(was.members(), true));
+    fleet.members().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
+    empty(List.of(emptied), Volume.CLUSTER);
+    if (fleet.options().repair()) {
       recovery.requireServed("after one member was emptied");
     } else {
       turbulence.last();
@@ -104,8 +105,8 @@ final class DirectoryMistakes {
 
   /** A quorum is emptied, and cannot reach the rest; in half of the cases only after a moment. */
   void emptyQuorumBehindPartition() {
-    List<Machine> emptied = quorumButNotAll();
-    empty(emptied, Fleet.CLUSTER);
+    List<Site> emptied = quorumButNotAll();
+    empty(emptied, Volume.CLUSTER);
     fleet.pass(chance.oneIn(2) ? 0 : chance.between(0, fleet.timeouts(3)));
     Runnable mend = fleet.partition(emptied);
     turbulence.last();
@@ -118,9 +119,9 @@ final class DirectoryMistakes {
 
   /** A quorum is emptied beside members of another cluster, which then become unreachable. */
   void emptyQuorumBesideOtherCluster() {
-    List<Machine> emptied = quorumButNotAll();
+    List<Site> emptied = quorumButNotAll();
     empty(allBut(emptied), "another cluster");
-    empty(emptied, Fleet.CLUSTER);
+    empty(emptied, Volume.CLUSTER);
     fleet.pass(chance.between(0, fleet.timeouts(10)));
     Runnable mend = fleet.partition(emptied);
     turbulence.last();
@@ -130,14 +131,14 @@ final class DirectoryMistakes {
 
   /** Copies run at other addresses beside their originals, as in a test of backups. */
   void copyBeside() {
-    List<Machine> copied = anySet();
-    for (Machine home : copied) {
+    List<Site> copied = anySet();
+    for (Site home : copied) {
       fleet.spareOf(home).groups.putAll(home.groups);
       fleet.spareOf(home).mount(fleet.copyOf(home.volume()));
     }
     turbulence.last();
     recovery.requireServed("while copies run beside their originals");
-    for (Machine home : copied) {
+    for (Site home : copied) {
       fleet.spareOf(home).mount(null);
       fleet.spareOf(home).groups.clear();
     }
@@ -145,7 +146,7 @@ final class DirectoryMistakes {
 
   /** Members are stopped, and start again from fresh copies of their directories. */
   void copyInPlace() {
-    for (Machine machine : anySet()) {
+    for (Site machine : anySet()) {
       machine.crash(CrashMode.KEEP_ALL);
       replace(machine, fleet.copyOf(machine.volume()));
     }
@@ -155,8 +156,8 @@ final class DirectoryMistakes {
 
   /** Members restart and take part, and are then restored from backups of before the restart. */
   void restoreEarlierStarts() {
-    Map<Machine, Volume> backups = new LinkedHashMap<>();
-    for (Machine machine : choose(1, fleet.minority())) {
+    Map<Site, TrackedVolume> backups = new LinkedHashMap<>();
+    for (Site machine : choose(1, fleet.minority())) {
       backups.put(machine, fleet.copyOf(machine.volume()));
       machine.crash(CrashMode.KEEP_ALL);
     }
@@ -168,7 +169,7 @@ final class DirectoryMistakes {
 
   /** Any members are restored from backups, often of the current run, which peers cannot detect. */
   void restoreBackups() {
-    Map<Machine, Volume> backups = new LinkedHashMap<>();
+    Map<Site, TrackedVolume> backups = new LinkedHashMap<>();
     anySet().forEach(machine -> backups.put(machine, fleet.copyOf(machine.volume())));
     turbulence.last();
     backups.forEach(this::replace);
@@ -178,8 +179,8 @@ final class DirectoryMistakes {
 
   /** Two or more members get each other's volumes. */
   void swap() {
-    List<Machine> swapped = choose(2, fleet.homes().size());
-    List<Volume> volumes = swapped.stream().map(Machine::volume).toList();
+    List<Site> swapped = choose(2, fleet.members().size());
+    List<TrackedVolume> volumes = swapped.stream().map(Site::volume).toList();
     for (int i = 0; i < swapped.size(); i++) {
       swapped.get(i).mount(volumes.get((i + 1) % volumes.size()));
     }
@@ -195,18 +196,18 @@ final class DirectoryMistakes {
    */
   private void returnDisks() {
     long mayBeOld =
-        fleet.options.repair() ? fleet.minority() - fleet.copies.rolledBackMembers() : 0;
+        fleet.options().repair() ? fleet.minority() - fleet.copies.rolledBackMembers() : 0;
     mayBeOld -= originals.values().stream().filter(volume -> volume.isCorrupt).count();
     long maxPause = chance.oneIn(4) ? 0 : fleet.timeouts(15);
-    for (Map.Entry<Machine, Volume> each : originals.entrySet()) {
-      Machine machine = each.getKey();
+    for (Map.Entry<Site, TrackedVolume> each : originals.entrySet()) {
+      Site machine = each.getKey();
       boolean hasTakenOver =
           fleet.copies.isOutdated(each.getValue()) && !machine.volume().hasPromisedWhileOutdated;
       if (!hasTakenOver) {
         machine.mount(each.getValue());
       } else if (mayBeOld > 0 && chance.oneIn(2)) {
         mayBeOld--;
-        fleet.marks.on(OperatorMark.OLD_DISK_RETURNS);
+        fleet.marks().on(OperatorMark.OLD_DISK_RETURNS);
         machine.mount(each.getValue());
       }
       fleet.pass(chance.between(0, maxPause));

@@ -1,83 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.mistake;
 
-import dev.balsa.raft.netty.ProtobufMessageCodec;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.cluster.Settings;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.coverage.Marks;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
-import dev.balsa.raft.simulator.network.SimulatedTransport;
-import dev.balsa.raft.simulator.network.Surroundings;
-import dev.balsa.raft.simulator.time.Scheduler;
+import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.simulator.time.Trace;
-import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
-/** The machines, volumes, network and checkers of one seed. */
+/** The cluster of an {@code operator} profile: its volumes, and the checkers that follow them. */
 @NullMarked
-final class Fleet {
-  static final String CLUSTER = "simulation";
-
-  final SeededRandom chance;
-  final Scheduler scheduler;
-  final Trace trace;
-  final Verdict verdict = new Verdict();
-  final Marks marks = new Marks();
-  final SimulatedNetwork network;
-  final Surroundings surroundings;
-  final NodeOptions options;
-  final Members founders;
-  final boolean requiresAllFounders;
-
+public final class Fleet extends Cluster<Site> {
   /** Whether a host connects first, and adds its groups a while later. */
   final boolean addsGroupsLate;
 
   final FoundingChecker foundings = new FoundingChecker(this);
   final CopyChecker copies = new CopyChecker(this);
   final WriteChecker writes = new WriteChecker(this);
-
-  /** The members' machines, then a spare one for each. */
-  final List<Machine> machines = new ArrayList<>();
+  final Clients clients = new Clients(this);
+  final Recovery recovery = new Recovery(this, clients);
 
   /** All that ever existed: the operator deletes none. */
-  final List<Volume> volumes = new ArrayList<>();
+  final List<TrackedVolume> volumes = new ArrayList<>();
 
   int runs;
-  long crashes;
+  long lastGroup;
 
-  Fleet(SeededRandom chance, int members) {
-    this.chance = chance;
-    this.scheduler = new Scheduler(chance);
-    this.trace = new Trace(scheduler);
-    this.network = new SimulatedNetwork(scheduler, chance, trace);
-    this.surroundings =
-        new Surroundings(
-            network, chance.fork("transports"), trace, new ProtobufMessageCodec(), this::transport);
-    SeededRandom settings = chance.fork("settings");
-    this.options = drawOptions(settings);
-    this.requiresAllFounders = settings.oneIn(3);
-    this.addsGroupsLate = settings.oneIn(3);
-    for (long address = 1; address <= 2L * members; address++) {
-      Machine machine = new Machine(address, this);
-      machines.add(machine);
-      network.attach(address, machine);
+  /** Begins one of the faults that go on while a mistake lasts. */
+  Fault turbulence = (cluster, chance) -> null;
+
+  private final Members founders;
+
+  /**
+   * A cluster that has not started.
+   *
+   * @throws IllegalArgumentException if there are fewer than three members
+   */
+  public Fleet(SeededRandom chance, int members, Set<Feature> features) {
+    super(chance, drawOptions(chance.fork("settings"), features), features);
+    if (members < 3) {
+      throw new IllegalArgumentException(
+          "the operator profiles need at least 3 members (members=" + members + ")");
     }
-    this.founders = membersOf(machines.subList(0, members));
+    this.addsGroupsLate = chance.fork("late groups").oneIn(3);
+    // The members' machines, then a spare one for each.
+    for (long address = 1; address <= 2L * members; address++) {
+      attach(new Site(address, this));
+    }
+    this.founders = membersOf(members());
+    groups().allowSecondFoundings();
   }
 
-  private static NodeOptions drawOptions(SeededRandom chance) {
-    return NodeOptions.builder()
+  private static NodeOptions drawOptions(SeededRandom chance, Set<Feature> features) {
+    return optionsFor(features)
         .tick(Duration.ofNanos(Settings.TICK_NANOS))
         .electionTicks(20)
         .heartbeatTicks(6)
@@ -86,105 +72,99 @@ final class Fleet {
         .snapshotEvery(chance.oneIn(2) ? 0 : chance.logUniform(10, 200))
         .trailingEntries(chance.logUniform(1, 200))
         .scrubBytesPerSecond(1 << 17)
-        .repair(!chance.oneIn(5))
         .preVote(!chance.oneIn(8))
         .checkQuorum(!chance.oneIn(8))
         .seed(chance.nextLong())
         .build();
   }
 
-  static Members membersOf(List<Machine> hosts) {
-    Map<Long, String> addresses = new TreeMap<>();
-    hosts.forEach(host -> addresses.put(host.address, World.addressOf(host.address)));
-    return Members.of(addresses);
+  /** Starts the members, and waits until they serve. */
+  public void begin(Fault newTurbulence) {
+    turbulence = newTurbulence;
+    lastGroup = chance().fork("groups").between(Mistake.MAIN, Mistake.MAIN + 1);
+    trace()
+        .note(
+            "settings",
+            0,
+            "groups %s, requireAllFounders %s, groups added late %s, %s"
+                .formatted(lastGroup, has(Feature.ALL_FOUNDERS), addsGroupsLate, options()));
+    for (Site site : members()) {
+      for (long group = Mistake.MAIN; group <= lastGroup; group++) {
+        site.groups.put(group, new Site.Placement(founders, false));
+      }
+      site.mount(emptyVolume(site.id(), Volume.CLUSTER));
+    }
+    clients.begin();
+    recovery.requireServed("in a new cluster");
   }
 
-  private @Nullable SimulatedTransport transport(long address) {
-    HostRun run = machine(address).run();
-    return run == null ? null : run.transport;
+  public Figures figures() {
+    long unknown = clients.calls - clients.acknowledged - clients.reads - clients.refused;
+    return new Figures(
+        clients.acknowledged, clients.reads, clients.refused, unknown, foundings.leaders());
   }
 
-  Machine machine(long address) {
-    return machines.get((int) address - 1);
+  static Members membersOf(List<Site> hosts) {
+    return membersOf(hosts.stream().mapToLong(Site::id));
   }
 
   /** The machines at the members' addresses. */
-  List<Machine> homes() {
-    return machines.subList(0, machines.size() / 2);
+  @Override
+  public List<Site> members() {
+    return allMachines().subList(0, allMachines().size() / 2);
   }
 
-  Machine spareOf(Machine home) {
-    return machine(home.address + homes().size());
+  @Override
+  public Members bootstrap() {
+    return founders;
+  }
+
+  /** The mistakes use up the whole budget. */
+  @Override
+  public boolean canSpare(long member) {
+    return false;
+  }
+
+  @Override
+  protected void onViolation(long group, Set<Founding> its, Property property, String detail) {
+    copies.violatedUnlessForked(its, property, "group " + group + ": " + detail);
+  }
+
+  /**
+   * A TCP connection that has lost bytes does not go on, and the copies' checker relies on that.
+   */
+  @Override
+  public void mend(long from, long to) {
+    super.mend(from, to);
+    network().reset(from, to);
+  }
+
+  Site spareOf(Site home) {
+    return member(home.id() + members().size());
   }
 
   /** How many members the cluster can do without. */
   int minority() {
-    return (homes().size() - 1) / 2;
+    return (members().size() - 1) / 2;
   }
 
-  Volume emptyVolume(long member, String cluster) {
-    return keep(new Volume(volumes.size() + 1, member, cluster, new SimulatedFileSystem()));
+  TrackedVolume emptyVolume(long member, String cluster) {
+    return keep(new TrackedVolume(volumes.size() + 1, member, cluster));
   }
 
-  Volume copyOf(Volume original) {
-    return keep(original.copy(volumes.size() + 1));
+  TrackedVolume copyOf(TrackedVolume original) {
+    return keep(new TrackedVolume(volumes.size() + 1, original));
   }
 
-  private Volume keep(Volume volume) {
+  private TrackedVolume keep(TrackedVolume volume) {
     volumes.add(volume);
     return volume;
   }
 
-  /** Cuts these machines off from all others; returns what mends that. */
-  Runnable partition(List<Machine> side) {
-    List<Runnable> mends = new ArrayList<>();
-    trace.note("partition", 0, side.stream().map(machine -> machine.address).toList().toString());
-    for (Machine one : side) {
-      for (Machine other : machines) {
-        if (!side.contains(other)) {
-          mends.add(cut(one.address, other.address));
-        }
-      }
-    }
-    return () -> {
-      trace.note("heal", 0, "partition");
-      mends.forEach(Runnable::run);
-    };
-  }
-
-  private Runnable cut(long one, long other) {
-    network.cut(one, other);
-    network.cut(other, one);
-    return () -> {
-      network.mend(one, other);
-      network.mend(other, one);
-      // A TCP connection that has lost bytes does not go on.
-      network.reset(one, other);
-    };
-  }
-
-  /** So many election timeouts, in nanoseconds. */
-  long timeouts(long count) {
-    return count * options.electionTicks() * Settings.TICK_NANOS;
-  }
-
-  /** Lets this much time pass, unless a property is violated. */
-  void pass(long nanos) {
-    long until = scheduler.now() + nanos;
-    while (verdict.violation() == null && scheduler.runNext(until)) {
-      // The checkers are called from within.
-    }
-  }
-
-  /** Lets time pass until this holds; false if it does not within so many election timeouts. */
-  boolean await(long timeouts, BooleanSupplier condition) {
-    long deadline = scheduler.now() + timeouts(timeouts);
-    while (!condition.getAsBoolean()) {
-      if (verdict.violation() != null || scheduler.now() >= deadline) {
-        return false;
-      }
-      pass(5 * Settings.TICK_NANOS);
-    }
-    return true;
+  /** Cuts these machines off from the other members; returns what mends that. */
+  Runnable partition(List<Site> side) {
+    trace().note("partition", 0, side.stream().map(Site::id).toList().toString());
+    return NetworkFaults.<Site>allow(
+        this, (one, other) -> side.contains(one) == side.contains(other));
   }
 }

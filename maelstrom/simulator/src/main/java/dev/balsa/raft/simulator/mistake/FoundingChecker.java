@@ -11,6 +11,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -31,7 +32,7 @@ final class FoundingChecker {
   private final Map<Long, Founding> real = new TreeMap<>();
 
   /** First elections in which a volume has voted that a peer had refused. */
-  private final Map<Election, Volume> refusedVoters = new LinkedHashMap<>();
+  private final Map<Election, TrackedVolume> refusedVoters = new LinkedHashMap<>();
 
   private long leaders;
 
@@ -86,7 +87,7 @@ final class FoundingChecker {
 
   private void onReceived(Replica replica, Message message) {
     if (isForeign(replica, message)) {
-      fleet.marks.on(OperatorMark.FOUNDINGS_MEET);
+      fleet.marks().on(OperatorMark.FOUNDINGS_MEET);
     } else if (isVote(message) && message.term() == replica.view.term()) {
       replica.votes.add(message.from());
     }
@@ -130,7 +131,7 @@ final class FoundingChecker {
     if (now.role() == RoleType.LEADER && !replica.view.isLeader()) {
       leaders++;
     }
-    Volume volume = replica.run.volume;
+    TrackedVolume volume = replica.run.volume;
     boolean votes = now.votedFor() != 0 && (entersTerm || replica.view.votedFor() == 0);
     if (votes && volume.wasRefused && volume.promises.isEmpty()) {
       refusedVoters.put(new Election(replica.group, now.term(), now.votedFor()), volume);
@@ -139,29 +140,30 @@ final class FoundingChecker {
 
   private void onFounding(Replica leader, Membership first) {
     if (!real(leader.group).isNone()) {
-      fleet.marks.on(OperatorMark.FOUNDED_TWICE);
+      fleet.marks().on(OperatorMark.FOUNDED_TWICE);
     }
     if (leader.votes.size() + 1 >= first.members().size()) {
       return;
     }
     String what = leader + " founds the group with only the votes of " + leader.votes;
-    long self = leader.run.volume.member;
-    Volume refused = refusedVoters.get(new Election(leader.group, leader.view.term(), self));
-    if (fleet.requiresAllFounders) {
+    long self = leader.run.volume.member();
+    TrackedVolume refused = refusedVoters.get(new Election(leader.group, leader.view.term(), self));
+    if (fleet.has(Feature.ALL_FOUNDERS)) {
       violated(what + ", although all founders are required");
-    } else if (refused != null && fleet.homes().stream().anyMatch(home -> objects(home, leader))) {
+    } else if (refused != null
+        && fleet.members().stream().anyMatch(home -> objects(home, leader))) {
       violated(what + ", although a peer had refused " + refused);
     }
   }
 
   /** Whether this machine holds another cluster's directory, or an earlier founding. */
-  private static boolean objects(Machine machine, Replica founder) {
-    Volume volume = machine.volume();
-    return !volume.cluster.equals(founder.run.volume.cluster)
+  private static boolean objects(Site machine, Replica founder) {
+    TrackedVolume volume = machine.volume();
+    return !volume.cluster().equals(founder.run.volume.cluster())
         || volume.foundings.containsKey(founder.group);
   }
 
   private void violated(String detail) {
-    fleet.verdict.violated(Property.FOUNDING, detail);
+    fleet.verdict().violated(Property.FOUNDING, detail);
   }
 }

@@ -31,29 +31,33 @@ final class Recovery {
   /** Every member must serve the real founding of each of its groups, and be bound in it. */
   void requireServed(String when) {
     List<Probe> probes = new ArrayList<>();
-    for (Machine machine : fleet.homes()) {
+    for (Site machine : fleet.members()) {
       machine.groups.keySet().forEach(group -> probes.add(new Probe(machine, group)));
     }
-    if (fleet.await(LIMIT, () -> probes.stream().filter(Probe::advance).count() == probes.size())) {
+    if (fleet.await(
+        fleet.timeouts(LIMIT),
+        () -> probes.stream().filter(Probe::advance).count() == probes.size())) {
       return;
     }
     long rolledBack = fleet.copies.rolledBackMembers();
-    if (fleet.copies.isForked() || rolledBack > (fleet.options.repair() ? fleet.minority() : 0)) {
-      fleet.marks.on(Excuse.COPY_BLOCKS_ORIGINAL);
+    if (fleet.copies.isForked() || rolledBack > (fleet.options().repair() ? fleet.minority() : 0)) {
+      fleet.marks().on(Excuse.COPY_BLOCKS_ORIGINAL);
     } else {
-      fleet.verdict.violated(
-          Property.LIVENESS, "not every member serves the data " + when + ":" + picture());
+      fleet
+          .verdict()
+          .violated(
+              Property.LIVENESS, "not every member serves the data " + when + ":" + picture());
     }
   }
 
   /** A write and then a read at one replica, repeated until both have succeeded. */
   private final class Probe {
-    private final Machine machine;
+    private final Site machine;
     private final long group;
     private @Nullable Replica asked;
     private boolean isServed;
 
-    Probe(Machine machine, long group) {
+    Probe(Site machine, long group) {
       this.machine = machine;
       this.group = group;
     }
@@ -71,7 +75,7 @@ final class Recovery {
 
     private void onWritten(Replica replica, boolean wrote) {
       if (wrote) {
-        replica.run.later(0, () -> clients.read(replica, this::onEnd));
+        replica.run.site.later(0, () -> clients.read(replica, this::onEnd));
       } else {
         onEnd(false);
       }
@@ -97,19 +101,23 @@ final class Recovery {
   }
 
   /** A second founding that was made without these members must stop now that it can reach them. */
-  void requireAccidentStops(List<Machine> real) {
+  void requireAccidentStops(List<Site> real) {
     fleet.pass(fleet.timeouts(SETTLE));
-    for (Machine machine : fleet.homes()) {
+    for (Site machine : fleet.members()) {
       for (long group : machine.groups.keySet()) {
         Replica replica = machine.replica(group);
         if (replica != null && !real.isEmpty() && isSecond(replica)) {
-          fleet.marks.on(OperatorMark.ACCIDENT_STOPS);
+          fleet.marks().on(OperatorMark.ACCIDENT_STOPS);
           Consumer<Boolean> requireRefusal =
               served -> {
                 if (served) {
-                  fleet.verdict.violated(
-                      Property.FOUNDING,
-                      replica + " still serves a second founding beside the first:" + picture());
+                  fleet
+                      .verdict()
+                      .violated(
+                          Property.FOUNDING,
+                          replica
+                              + " still serves a second founding beside the first:"
+                              + picture());
                 }
               };
           clients.write(replica, requireRefusal);
@@ -128,8 +136,8 @@ final class Recovery {
 
   String picture() {
     StringBuilder text = new StringBuilder();
-    for (Machine machine : fleet.homes()) {
-      HostRun run = machine.run();
+    for (Site machine : fleet.members()) {
+      Journals run = machine.program();
       text.append("\n  ").append(machine.volume());
       text.append(run == null ? " is down" : " " + run.host().self() + " " + run.host().repairs());
       if (run != null) {

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /** One group in one run of a host. */
 @NullMarked
 final class Replica {
-  final HostRun run;
+  final Journals run;
   final long group;
   final Journal journal;
-  final NodeView view = new NodeView();
+  NodeView view = new NodeView();
 
   /** Null until the group has started. */
   @Nullable RaftNode<Integer> node;
@@ -27,7 +27,7 @@ final class Replica {
   /** Who has granted it a vote in its current campaign. */
   final Set<Long> votes = new TreeSet<>();
 
-  Replica(HostRun run, long group, WriteChecker writes) {
+  Replica(Journals run, long group, WriteChecker writes) {
     this.run = run;
     this.group = group;
     this.journal = new Journal((index, command) -> writes.onApplied(this, index, command));

@@ -27,48 +27,48 @@ final class ShardMistake {
   private final Recovery recovery;
   private final Turbulence turbulence;
   private final long group;
-  private final List<Machine> founders;
-  private final List<Machine> latecomers;
+  private final List<Site> founders;
+  private final List<Site> latecomers;
 
   ShardMistake(Fleet fleet, Recovery recovery, Turbulence turbulence, long group) {
     this.fleet = fleet;
     this.recovery = recovery;
     this.turbulence = turbulence;
     this.group = group;
-    this.founders = fleet.homes().subList(0, fleet.minority() + 1);
-    this.latecomers = fleet.homes().subList(founders.size(), fleet.homes().size());
+    this.founders = fleet.members().subList(0, fleet.minority() + 1);
+    this.latecomers = fleet.members().subList(founders.size(), fleet.members().size());
   }
 
   void make(SeededRandom chance) {
     Members real = Fleet.membersOf(founders);
-    founders.forEach(machine -> place(machine, new Machine.Placement(real, false), false));
+    founders.forEach(machine -> place(machine, new Site.Placement(real, false), false));
     recovery.requireServed("in a new shard");
     // The second list of founders may include one of the first.
     int first = founders.size() - chance.below(2);
-    Members mistaken = Fleet.membersOf(fleet.homes().subList(first, fleet.homes().size()));
-    latecomers.forEach(machine -> place(machine, new Machine.Placement(mistaken, false), false));
+    Members mistaken = Fleet.membersOf(fleet.members().subList(first, fleet.members().size()));
+    latecomers.forEach(machine -> place(machine, new Site.Placement(mistaken, false), false));
     turbulence.last();
     latecomers.forEach(machine -> require(() -> addLearner(machine), "a learner is not added"));
     turbulence.last();
     require(
         () -> latecomers.stream().allMatch(this::hasJoinedOrReports),
         "a host neither joins the shard nor reports the conflict");
-    List<Machine> wrong = latecomers.stream().filter(machine -> !hasJoined(machine)).toList();
+    List<Site> wrong = latecomers.stream().filter(machine -> !hasJoined(machine)).toList();
     wrong.forEach(this::delete);
-    wrong.forEach(machine -> place(machine, new Machine.Placement(real, true), true));
+    wrong.forEach(machine -> place(machine, new Site.Placement(real, true), true));
     recovery.requireServed("after the second founding was deleted");
-    fleet.homes().forEach(this::delete);
+    fleet.members().forEach(this::delete);
   }
 
   private void require(BooleanSupplier condition, String otherwise) {
-    if (!fleet.await(LIMIT_TIMEOUTS, condition)) {
-      fleet.verdict.violated(Property.LIVENESS, otherwise + ":" + recovery.picture());
+    if (!fleet.await(fleet.timeouts(LIMIT_TIMEOUTS), condition)) {
+      fleet.verdict().violated(Property.LIVENESS, otherwise + ":" + recovery.picture());
     }
   }
 
-  private void place(Machine machine, Machine.Placement placement, boolean wasDeleted) {
+  private void place(Site machine, Site.Placement placement, boolean wasDeleted) {
     machine.groups.put(group, placement);
-    HostRun run = machine.run();
+    Journals run = machine.program();
     if (run != null) {
       run.run(() -> run.add(group, wasDeleted));
     }
@@ -76,15 +76,15 @@ final class ShardMistake {
 
   /** Asks for the change unless it is made; returns whether it has committed. */
   @SuppressWarnings("FutureReturnValueIgnored") // It is repeated until it has taken effect.
-  private boolean addLearner(Machine machine) {
-    for (Machine founder : founders) {
+  private boolean addLearner(Site machine) {
+    for (Site founder : founders) {
       Replica replica = founder.replica(group);
       if (replica != null && replica.view.isLeader()) {
         Membership membership = replica.view.membership();
-        if (membership.contains(machine.address)) {
+        if (membership.contains(machine.id())) {
           return membership.id().index() <= replica.view.commit();
         }
-        Member learner = Member.of(machine.address, World.addressOf(machine.address));
+        Member learner = Member.of(machine.id(), World.addressOf(machine.id()));
         MembershipChange change = MembershipChange.none().addLearner(learner);
         replica.run.run(() -> Objects.requireNonNull(replica.node).changeMembership(change));
       }
@@ -92,20 +92,20 @@ final class ShardMistake {
     return false;
   }
 
-  private boolean hasJoined(Machine machine) {
+  private boolean hasJoined(Site machine) {
     return fleet.foundings.real(group).equals(machine.volume().foundings.get(group));
   }
 
-  private boolean hasJoinedOrReports(Machine machine) {
+  private boolean hasJoinedOrReports(Site machine) {
     Replica replica = machine.replica(group);
     return hasJoined(machine)
         || (replica != null
             && !Objects.requireNonNull(replica.node).status().foundingConflict().isEmpty());
   }
 
-  private void delete(Machine machine) {
+  private void delete(Site machine) {
     require(() -> machine.replica(group) != null, "a host does not start the shard");
-    HostRun run = machine.run();
+    Journals run = machine.program();
     if (run != null) {
       machine.groups.remove(group);
       CompletableFuture<Void> deleted = run.host().forceDeleteGroup(group);

@@ -2,8 +2,6 @@
 package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.wal.sim.CrashMode;
-import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /** The crashes and network faults that go on while a mistake lasts. */
@@ -12,9 +10,9 @@ final class Turbulence {
   private final Fleet fleet;
   private final SeededRandom chance;
 
-  Turbulence(Fleet fleet) {
+  Turbulence(Fleet fleet, SeededRandom chance) {
     this.fleet = fleet;
-    this.chance = fleet.chance.fork("turbulence");
+    this.chance = chance;
   }
 
   /** Lets 5 to 20 election timeouts pass, with up to three faults; none of them outlasts that. */
@@ -24,14 +22,11 @@ final class Turbulence {
     for (int i = 0; i < faults; i++) {
       long before = chance.between(0, stretch);
       fleet.pass(before);
-      Machine victim = fleet.homes().get(chance.below(fleet.homes().size()));
-      boolean isolates = chance.oneIn(3);
-      Runnable mend = fleet.partition(isolates ? List.of(victim) : List.of());
-      if (!isolates) {
-        victim.crash(chance.oneIn(2) ? CrashMode.KEEP_ALL : CrashMode.LOSE_ALL);
-      }
+      Runnable end = fleet.turbulence.begin(fleet, chance);
       fleet.pass(stretch - before);
-      mend.run();
+      if (end != null) {
+        end.run();
+      }
     }
     fleet.pass(stretch);
   }

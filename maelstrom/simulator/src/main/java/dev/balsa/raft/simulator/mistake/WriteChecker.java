@@ -62,10 +62,12 @@ final class WriteChecker {
   private void requireOwn(Replica replica, int command, String what) {
     Founding origin = origins.get(command);
     if (!replica.founding().equals(origin)) {
-      fleet.verdict.violated(
-          Property.FOUNDING,
-          "%s of founding %s %s command %s of founding %s"
-              .formatted(replica, replica.founding(), what, command, origin));
+      fleet
+          .verdict()
+          .violated(
+              Property.FOUNDING,
+              "%s of founding %s %s command %s of founding %s"
+                  .formatted(replica, replica.founding(), what, command, origin));
     }
   }
 
@@ -91,7 +93,7 @@ final class WriteChecker {
           replica + " answers command " + command + " with the result of " + result);
     }
     if (!fleet.foundings.isReal(replica.founding())) {
-      fleet.marks.on(Excuse.SECOND_FOUNDING);
+      fleet.marks().on(Excuse.SECOND_FOUNDING);
     }
   }
 
@@ -117,14 +119,14 @@ final class WriteChecker {
    * Repair has set aside the log that was on this disk. Only volumes that ran during or after its
    * last run count as other copies: the member cannot have known of any other.
    */
-  void onSetAside(Volume volume, SimulatedFileSystem disk) {
-    fleet.marks.on(RepairMark.LOG_REPLACED);
+  void onSetAside(TrackedVolume volume, SimulatedFileSystem disk) {
+    fleet.marks().on(RepairMark.LOG_REPLACED);
     List<Map<Long, StoredGroup>> others = new ArrayList<>();
-    for (Volume other : fleet.volumes) {
-      HostRun run = fleet.machine(other.member).run();
+    for (TrackedVolume other : fleet.volumes) {
+      Journals run = fleet.member(other.member()).program();
       boolean isRunning = run != null && run.volume.equals(other);
       if (!other.equals(volume) && (isRunning || other.stoppedAtNanos >= volume.startedAtNanos)) {
-        others.add(StoredGroup.readAll(other.files.copy()));
+        others.add(StoredGroup.readAll(other.files().copy()));
       }
     }
     StoredGroup.readAll(disk)
@@ -139,7 +141,7 @@ final class WriteChecker {
                         .toList()));
   }
 
-  private void requireKept(Volume volume, StoredGroup log, List<StoredGroup> others) {
+  private void requireKept(TrackedVolume volume, StoredGroup log, List<StoredGroup> others) {
     BitSet lost = acknowledged();
     lost.and(log.commands());
     others.forEach(other -> lost.andNot(other.commands()));
@@ -153,11 +155,11 @@ final class WriteChecker {
         log.firstIndex() <= log.commit()
             && others.stream().allMatch(other -> other.firstIndex() <= log.commit());
     if (isComparable && lost.intersects(log.committed())) {
-      fleet.verdict.violated(Property.LAST_COPY, detail);
+      fleet.verdict().violated(Property.LAST_COPY, detail);
     } else if (fleet.copies.isRolledBack(Objects.requireNonNull(origins.get(lost.nextSetBit(0))))) {
-      fleet.marks.on(Excuse.COPY_DISPLACES_ORIGINAL);
+      fleet.marks().on(Excuse.COPY_DISPLACES_ORIGINAL);
     } else {
-      fleet.verdict.violated(Property.LAST_COPY, detail);
+      fleet.verdict().violated(Property.LAST_COPY, detail);
     }
   }
 }

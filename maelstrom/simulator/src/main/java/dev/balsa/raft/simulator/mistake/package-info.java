@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
 /**
- * The {@code operator} profiles. Their data directories move between machines and their groups have
- * several foundings, so they have a cluster and checkers of their own.
+ * The workload of the {@code operator} profiles. Its volumes move between machines and its groups
+ * have several foundings, so it has further checkers for those.
  */
 package dev.balsa.raft.simulator.mistake;

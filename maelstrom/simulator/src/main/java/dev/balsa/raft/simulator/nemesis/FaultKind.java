@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.fault.Ambush;
 import dev.balsa.raft.simulator.fault.ClockFaults;
 import dev.balsa.raft.simulator.fault.DatabaseFaults;
 import dev.balsa.raft.simulator.fault.DirectoryFaults;
@@ -10,7 +12,14 @@ import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.MembershipFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.RepairFaults;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.mistake.Mistake;
+import dev.balsa.raft.simulator.sharded.Deployment;
+import dev.balsa.raft.simulator.sharded.Drill;
+import dev.balsa.raft.simulator.sharded.ShardFaults;
+import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.IdleConnections;
+import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories.FullMajority;
 import dev.balsa.raft.simulator.story.MemberStories.KilledForever;
 import dev.balsa.raft.simulator.story.MemberStories.PausedMajority;
@@ -33,9 +42,11 @@ import dev.balsa.raft.simulator.story.Upgrade;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
-/** Every kind of fault that a run can have, with how often and how long. */
+/** The fault table: every kind that a run can have, with how often and how long. */
 public enum FaultKind {
   // Messages.
   DELAY(seldom(), seconds(), NetworkFaults::delay),
@@ -65,14 +76,14 @@ public enum FaultKind {
   CRASH(often(), moment(), MemberFaults::crash),
   LEADER_CRASH(often(), moment(), MemberFaults::leaderCrash),
   CRASH_AT_IO(often(), moment(), MemberFaults::crashAtIo),
-  UPGRADE(rarely(), minutes(), (world, chance) -> new Upgrade(world, chance).begin()),
+  UPGRADE(rarely(), minutes(), service((world, chance) -> new Upgrade(world, chance).begin())),
   KILL_LOOP(seldom(), seconds(), MemberFaults::killLoop),
   POWER_CUT(rarely(), moment(), MemberFaults::powerCut),
   TORN_POWER_CUT(rarely(), moment(), MemberFaults::tornPowerCut),
   PAUSE(often(), briefly(), MemberFaults::pause),
   LEADER_PAUSE(often(), briefly(), MemberFaults::leaderPause),
   MAJORITY_PAUSE(seldom(), briefly(), MemberFaults::majorityPause),
-  APPLY_ERROR(seldom(), briefly(), MemberFaults::applyError),
+  APPLY_ERROR(seldom(), briefly(), service(MemberFaults::applyError)),
 
   // Clocks.
   CLOCK_DRIFT(seldom(), seconds(), ClockFaults::drift),
@@ -93,72 +104,156 @@ public enum FaultKind {
   LOST_FILE(seldom(), moment(), DiskFaults::lostFile),
   STRAY_WRITE(seldom(), moment(), DiskFaults::strayWrite),
   LYING_DISK(seldom(), seconds(), DiskFaults::lie),
-  EMPTY_DISK(seldom(), moment(), DirectoryFaults::emptyDisk),
-  OLDER_COPY(seldom(), seconds(), DirectoryFaults::olderCopy),
+  EMPTY_DISK(
+      seldom(), moment(), service(DirectoryFaults::emptyDisk).or(shards(ShardFaults::emptyDisk))),
+  OLDER_COPY(seldom(), seconds(), service(DirectoryFaults::olderCopy)),
 
   // Databases of durable state machines.
-  CRASH_IN_APPLY(often(), briefly(), DatabaseFaults::crashInApply),
-  CRASH_IN_MAINTENANCE(seldom(), seconds(), DatabaseFaults::crashInMaintenance),
-  LOST_DATABASE(seldom(), moment(), DatabaseFaults::lost),
-  OLDER_DATABASE(seldom(), seconds(), DatabaseFaults::older),
+  CRASH_IN_APPLY(
+      often(),
+      briefly(),
+      service(DatabaseFaults::crashInApply).or(shards(ShardFaults::crashInApply))),
+  CRASH_IN_MAINTENANCE(
+      seldom(),
+      seconds(),
+      service(DatabaseFaults::crashInMaintenance).or(shards(ShardFaults::crashInMaintenance))),
+  LOST_DATABASE(
+      seldom(), moment(), service(DatabaseFaults::lost).or(shards(ShardFaults::lostDatabase))),
+  OLDER_DATABASE(seldom(), seconds(), service(DatabaseFaults::older)),
 
   // Membership.
-  GROWTH(often(), moment(), MembershipFaults::growth),
-  PROMOTION(often(), moment(), MembershipFaults::promotion),
-  DEMOTION(often(), moment(), MembershipFaults::demotion),
-  REMOVAL(seldom(), moment(), MembershipFaults::removal),
-  REPLACEMENT(seldom(), moment(), MembershipFaults::replacement),
-  RESHUFFLE(seldom(), moment(), MembershipFaults::reshuffle),
-  MISTAKEN_CHANGE(seldom(), moment(), MembershipFaults::mistake),
-  INTERRUPTED_CHANGE(rarely(), moment(), MembershipStories::interruptedChange),
-  HASTY_CHANGE(rarely(), moment(), MembershipStories::hastyChange),
-  LEADER_REMOVAL(rarely(), moment(), MembershipStories::leaderRemoval),
-  STRANGER(rarely(), moment(), MembershipStories::stranger),
-  OUTCAST(rarely(), minutes(), (world, chance) -> new Outcast(world, chance).begin()),
+  GROWTH(often(), moment(), service(MembershipFaults::growth)),
+  PROMOTION(often(), moment(), service(MembershipFaults::promotion)),
+  DEMOTION(often(), moment(), service(MembershipFaults::demotion)),
+  REMOVAL(seldom(), moment(), service(MembershipFaults::removal)),
+  REPLACEMENT(seldom(), moment(), service(MembershipFaults::replacement)),
+  RESHUFFLE(seldom(), moment(), service(MembershipFaults::reshuffle)),
+  MISTAKEN_CHANGE(seldom(), moment(), service(MembershipFaults::mistake)),
+  INTERRUPTED_CHANGE(rarely(), moment(), service(MembershipStories::interruptedChange)),
+  HASTY_CHANGE(rarely(), moment(), service(MembershipStories::hastyChange)),
+  LEADER_REMOVAL(rarely(), moment(), service(MembershipStories::leaderRemoval)),
+  STRANGER(rarely(), moment(), service(MembershipStories::stranger)),
+  OUTCAST(rarely(), minutes(), service((world, chance) -> new Outcast(world, chance).begin())),
   UNHEARD_PROMOTION(
-      rarely(), minutes(), (world, chance) -> new UnheardPromotion(world, chance).begin()),
-  SUCCESSION(rarely(), minutes(), (world, chance) -> new Succession(world, chance).begin()),
+      rarely(), minutes(), service((world, chance) -> new UnheardPromotion(world, chance).begin())),
+  SUCCESSION(
+      rarely(), minutes(), service((world, chance) -> new Succession(world, chance).begin())),
 
   // Leadership.
-  TRANSFER(often(), moment(), MemberFaults::transfer),
-  SNAPSHOT_REQUEST(seldom(), moment(), MemberFaults::snapshotRequest),
+  TRANSFER(often(), moment(), service(MemberFaults::transfer).or(shards(ShardFaults::transfer))),
+  SNAPSHOT_REQUEST(seldom(), moment(), service(MemberFaults::snapshotRequest)),
 
   // Told alone: what a cluster owes in them it owes only if nothing else is wrong, or it is a part
   // of others.
-  LOST_LEADER(soon(), minutes(), (world, chance) -> new LostLeader(world, chance).begin()),
-  DEAF_LEADER(soon(), minutes(), (world, chance) -> new DeafLeader(world, chance).begin()),
-  DEAF_FOLLOWER(soon(), minutes(), NetworkStories::deafFollower),
-  MUTE_FOLLOWER(soon(), minutes(), NetworkStories::muteFollower),
-  ONLY_HUB(soon(), minutes(), (world, chance) -> new Hub(world, chance).begin()),
-  BROKEN_TRIANGLE(soon(), minutes(), (world, chance) -> new BrokenTriangle(world, chance).begin()),
-  STALE_HUB(soon(), minutes(), (world, chance) -> new StaleHub(world, chance).begin()),
-  LONG_BRIDGE(soon(), minutes(), NetworkStories::longBridge),
-  LONG_RING(soon(), minutes(), NetworkStories::longRing),
-  LONG_FLAPPING(soon(), minutes(), (world, chance) -> new Flapping(world, chance).begin()),
-  OLD_MAIL(soon(), seconds(), (world, chance) -> new OldMail(world, chance).begin()),
-  STORM(soon(), minutes(), NetworkStories::storm),
-  ROLLING_KILL(soon(), minutes(), (world, chance) -> new RollingKill(world, chance).begin()),
-  PAUSED_MAJORITY(soon(), minutes(), (world, chance) -> new PausedMajority(world, chance).begin()),
-  KILLED_FOREVER(soon(), minutes(), (world, chance) -> new KilledForever(world, chance).begin()),
-  VAIN_TRANSFER(soon(), seconds(), (world, chance) -> new VainTransfer<>(world, chance).begin()),
-  STALLED_LEADER(soon(), halfMinute(), (world, chance) -> new StalledLeader(world, chance).begin()),
+  LOST_LEADER(soon(), minutes(), service((world, chance) -> new LostLeader(world, chance).begin())),
+  DEAF_LEADER(soon(), minutes(), service((world, chance) -> new DeafLeader(world, chance).begin())),
+  DEAF_FOLLOWER(soon(), minutes(), service(NetworkStories::deafFollower)),
+  MUTE_FOLLOWER(soon(), minutes(), service(NetworkStories::muteFollower)),
+  ONLY_HUB(soon(), minutes(), service((world, chance) -> new Hub(world, chance).begin())),
+  BROKEN_TRIANGLE(
+      soon(), minutes(), service((world, chance) -> new BrokenTriangle(world, chance).begin())),
+  STALE_HUB(soon(), minutes(), service((world, chance) -> new StaleHub(world, chance).begin())),
+  LONG_BRIDGE(soon(), minutes(), service(NetworkStories::longBridge)),
+  LONG_RING(soon(), minutes(), service(NetworkStories::longRing)),
+  LONG_FLAPPING(soon(), minutes(), service((world, chance) -> new Flapping(world, chance).begin())),
+  OLD_MAIL(soon(), seconds(), service((world, chance) -> new OldMail(world, chance).begin())),
+  STORM(soon(), minutes(), service(NetworkStories::storm)),
+  ROLLING_KILL(
+      soon(), minutes(), service((world, chance) -> new RollingKill(world, chance).begin())),
+  PAUSED_MAJORITY(
+      soon(), minutes(), service((world, chance) -> new PausedMajority(world, chance).begin())),
+  KILLED_FOREVER(
+      soon(), minutes(), service((world, chance) -> new KilledForever(world, chance).begin())),
+  VAIN_TRANSFER(
+      soon(), seconds(), service((world, chance) -> new VainTransfer<>(world, chance).begin())),
+  STALLED_LEADER(
+      soon(), halfMinute(), service((world, chance) -> new StalledLeader(world, chance).begin())),
   LONG_PAUSE(soon(), halfMinute(), MemberFaults::leaderPause),
-  FLOOD(soon(), moment(), MemberFaults::flood),
+  FLOOD(soon(), moment(), service(MemberFaults::flood)),
   IDLE_CONNECTIONS(
-      soon(), halfMinute(), (world, chance) -> new IdleConnections(world, chance).begin()),
+      soon(), halfMinute(), service((world, chance) -> new IdleConnections(world, chance).begin())),
   CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
-  FULL_MAJORITY(soon(), halfMinute(), (world, chance) -> new FullMajority(world, chance).begin()),
+  FULL_MAJORITY(
+      soon(), halfMinute(), service((world, chance) -> new FullMajority(world, chance).begin())),
   STALE_REPLIES(soon(), minutes(), NetworkFaults::staleReplies),
   LATE_REQUESTS(soon(), seconds(), NetworkFaults::lateRequests),
   SLOW_SNAPSHOTS(soon(), minutes(), NetworkFaults::slowSnapshots),
 
   // For members with repair on.
-  CORRUPT_ENTRY(often(), moment(), RepairFaults::corruptEntry),
-  CORRUPT_SNAPSHOT(often(), moment(), RepairFaults::corruptSnapshot),
-  CORRUPT_FILE(often(), moment(), RepairFaults::corruptFile),
-  ROLLBACK(often(), briefly(), RepairFaults::olderCopy),
+  CORRUPT_ENTRY(often(), moment(), service(RepairFaults::corruptEntry)),
+  CORRUPT_SNAPSHOT(often(), moment(), service(RepairFaults::corruptSnapshot)),
+  CORRUPT_FILE(often(), moment(), service(RepairFaults::corruptFile)),
+  ROLLBACK(often(), briefly(), service(RepairFaults::olderCopy)),
   CORRUPT_TRANSFERS(seldom(), briefly(), RepairFaults::corruptTransfers),
-  FULL_AT_FINDING(often(), seconds(), RepairFaults::fullAtFinding);
+  FULL_AT_FINDING(often(), seconds(), RepairFaults::fullAtFinding),
+
+  // For the mixed and sharded profiles. The swarm keeps its kinds, so that its seeds stay the same.
+  GRACEFUL_CLOSE(often(), moment(), MemberFaults::close),
+  WRONG_WALL_CLOCK(
+      seldom(), moment(), shards(ShardFaults::wrongWallClock).or(ClockFaults::wrongWallClock)),
+  SLOW_APPLY(seldom(), briefly(), MemberFaults::slowApply),
+  LOW_BANDWIDTH(seldom(), seconds(), NetworkFaults::lowBandwidth),
+  LONG_DELAY(seldom(), seconds(), NetworkFaults::longDelay),
+  SILENT_PEER(seldom(), seconds(), NetworkFaults::silentPeer),
+  CORRUPT_DATABASE(
+      seldom(),
+      moment(),
+      service(DatabaseFaults::corrupt).or(shards(ShardFaults::corruptDatabase))),
+  ODD_SIZED_SHARD(soon(), seconds(), shards(ShardFaults::oddSizedShard)),
+  AMBUSH(soon(), seconds(), Ambush::begin),
+
+  // Scenarios with bounds of their own.
+  FORWARDED_TWICE(
+      soon(),
+      seconds(),
+      service((world, chance) -> new AimedStories.ForwardedTwice(world, chance).begin())),
+  RETRIED_READS(
+      soon(),
+      tenSeconds(),
+      service((world, chance) -> new AimedStories.RetriedReads(world, chance).begin())),
+  RETURNING_LEARNER(
+      soon(),
+      halfMinute(),
+      service((world, chance) -> new AimedStories.ReturningLearner(world, chance).begin())),
+  OVERTAKEN_SNAPSHOT(
+      soon(),
+      briefly(),
+      service((world, chance) -> new AimedStories.OvertakenSnapshot(world, chance).begin())),
+  HUNG_LEADER(
+      soon(),
+      halfMinute(),
+      service((world, chance) -> new LinkStories.HungLeader(world, chance).begin())),
+  SILENT_SENDER(
+      soon(),
+      halfMinute(),
+      service((world, chance) -> new LinkStories.SilentSender(world, chance).begin())),
+  SLOW_CATCH_UP(
+      soon(),
+      halfMinute(),
+      service((world, chance) -> new LinkStories.SlowCatchUp(world, chance).begin())),
+  OVERLOAD(
+      soon(),
+      tenSeconds(),
+      service((world, chance) -> new LinkStories.Overload(world, chance).begin())),
+
+  // Procedures: an operator's work of several steps. They run one after the other.
+  EMPTY_MEMBERS(soon(), moment(), Mistake.EMPTY_MEMBERS),
+  EMPTY_ALL_AND_CORRUPT_ONE(soon(), moment(), Mistake.EMPTY_ALL_AND_CORRUPT_ONE),
+  EMPTY_AND_JOIN(soon(), moment(), Mistake.EMPTY_AND_JOIN),
+  EMPTY_QUORUM_BEHIND_PARTITION(soon(), moment(), Mistake.EMPTY_QUORUM_BEHIND_PARTITION),
+  EMPTY_QUORUM_BESIDE_OTHER_CLUSTER(soon(), moment(), Mistake.EMPTY_QUORUM_BESIDE_OTHER_CLUSTER),
+  COPIES_BESIDE_ORIGINALS(soon(), moment(), Mistake.COPIES_BESIDE_ORIGINALS),
+  COPIES_IN_PLACE(soon(), moment(), Mistake.COPIES_IN_PLACE),
+  RESTORED_EARLIER_STARTS(soon(), moment(), Mistake.RESTORED_EARLIER_STARTS),
+  RESTORED_BACKUPS(soon(), moment(), Mistake.RESTORED_BACKUPS),
+  SWAPPED_DIRECTORIES(soon(), moment(), Mistake.SWAPPED_DIRECTORIES),
+  SHARD_FOUNDED_TWICE(soon(), moment(), Mistake.SHARD_FOUNDED_TWICE),
+  RESTORED_SNAPSHOTS(soon(), moment(), shards(Drill.RESTORED_SNAPSHOTS::begin)),
+  FORCED_RECOVERY(soon(), moment(), shards(Drill.FORCED_RECOVERY::begin)),
+  UNMOUNTED_START(soon(), moment(), shards(Drill.UNMOUNTED_START::begin)),
+  DISK_UNDER_SMALL_SHARD(soon(), moment(), shards(Drill.DISK_UNDER_SMALL_SHARD::begin)),
+  CREATE_ON_DEAD_HOST(soon(), moment(), shards(Drill.CREATE_ON_DEAD_HOST::begin)),
+  IDLE_WITH_SLOW_CLOCK(soon(), moment(), shards(Drill.IDLE_WITH_SLOW_CLOCK::begin));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {
@@ -197,12 +292,28 @@ public enum FaultKind {
     return new Span(500, 20_000);
   }
 
+  private static Span tenSeconds() {
+    return new Span(10_000, 10_000);
+  }
+
   private static Span halfMinute() {
     return new Span(30_000, 30_000);
   }
 
   private static Span minutes() {
     return new Span(30_000, 600_000);
+  }
+
+  /** A fault that needs the main group of a {@link World}. */
+  private static Fault service(BiFunction<World<?>, SeededRandom, Runnable> fault) {
+    return (cluster, chance) ->
+        cluster instanceof World<?> world ? fault.apply(world, chance) : null;
+  }
+
+  /** A fault that needs the hosts of a {@link Deployment}. */
+  private static Fault shards(BiFunction<Deployment<?>, SeededRandom, Runnable> fault) {
+    return (cluster, chance) ->
+        cluster instanceof Deployment<?> hosts ? fault.apply(hosts, chance) : null;
   }
 
   private final String words = name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -227,7 +338,9 @@ public enum FaultKind {
 
   /** Whether it is one of the faults that repair is for. */
   public boolean isRepaired() {
-    return compareTo(CORRUPT_ENTRY) >= 0 || this == EMPTY_DISK || this == OLDER_COPY;
+    return (compareTo(CORRUPT_ENTRY) >= 0 && compareTo(FULL_AT_FINDING) <= 0)
+        || this == EMPTY_DISK
+        || this == OLDER_COPY;
   }
 
   /** Whether it can cost a member its term, its vote or the end of its log. */
@@ -247,6 +360,43 @@ public enum FaultKind {
   /** Whether it asks the cluster for other members, or for members of another kind. */
   public boolean changesMembership() {
     return compareTo(GROWTH) >= 0 && compareTo(SUCCESSION) <= 0;
+  }
+
+  /** Whether it lets time pass until it has ended, so that the next such kind has to wait. */
+  public boolean isProcedure() {
+    return compareTo(EMPTY_MEMBERS) >= 0;
+  }
+
+  /** Whether it is one of the {@code operator} profiles' mistakes. */
+  public boolean isOperatorMistake() {
+    return fault instanceof Mistake;
+  }
+
+  /** Whether it is a {@link Drill}. */
+  public boolean isDrill() {
+    return compareTo(RESTORED_SNAPSHOTS) >= 0;
+  }
+
+  /** Whether the {@code mixed} profile draws it for a seed with these features. */
+  public boolean mixesWith(Set<Feature> features) {
+    boolean repairs = features.contains(Feature.REPAIR);
+    return switch (this) {
+      // Beyond any drift bound that leases could state.
+      case CLOCK_STEP, CLOCK_FREEZE -> !features.contains(Feature.LEASES);
+      case LYING_DISK, STRAY_WRITE -> !repairs;
+      case EMPTY_DISK, OLDER_COPY, MISTAKEN_CHANGE, STRANGER -> features.contains(Feature.MISTAKES);
+      case ROLLBACK -> repairs && features.contains(Feature.MISTAKES);
+      case STALE_REPLIES, SLOW_SNAPSHOTS, CRASH_AT_SNAPSHOT -> true;
+      default ->
+          isRepaired()
+              ? repairs
+              : !isToldAlone() || (compareTo(GRACEFUL_CLOSE) >= 0 && compareTo(AMBUSH) <= 0);
+    };
+  }
+
+  /** The kinds that go on while such a mistake lasts. */
+  public static List<FaultKind> turbulence() {
+    return List.of(CRASH, LEADER_CRASH, GRACEFUL_CLOSE, ISOLATION, HALVES);
   }
 
   /** All strikes of this kind in a run of this length; they do not overlap. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
-import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -14,12 +14,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Does harm, as planned, until it is told to stop; and starts again whoever crashed. */
+/** Injects the planned faults into a cluster, until it is told to stop. */
 public final class Nemesis {
-  private static final long SHORTEST_DOWN = 1_000_000;
-  private static final long LONGEST_DOWN = 3_000_000_000L;
 
-  private final World<?> world;
+  private final Cluster<?> world;
   private final List<Strike> strikes;
 
   /** What ends the faults that last. */
@@ -27,7 +25,9 @@ public final class Nemesis {
 
   private final EnumMap<FaultKind, Long> begun = new EnumMap<>(FaultKind.class);
 
-  public Nemesis(World<?> world, List<Strike> strikes) {
+  private long beganAt;
+
+  public Nemesis(Cluster<?> world, List<Strike> strikes) {
     this.world = world;
     this.strikes = strikes;
   }
@@ -47,7 +47,7 @@ public final class Nemesis {
    * durable state machine.
    */
   public List<String> withoutEffect(List<FaultKind> enabled) {
-    List<DatabaseFiles> databases = world.machines().databases();
+    List<DatabaseFiles> databases = world.databases();
     Predicate<Predicate<DatabaseFiles>> never =
         effect -> !databases.isEmpty() && databases.stream().noneMatch(effect);
     List<String> names = new ArrayList<>();
@@ -74,24 +74,59 @@ public final class Nemesis {
     return names;
   }
 
-  /** Lets the world begin, and all harm come at its time. */
+  /** Schedules the faults, whose times count from now. */
   public void begin() {
-    world.begin(this::onCrash);
-    strikes.forEach(strike -> world.scheduler().after(strike.atNanos(), () -> begin(strike)));
-    world.operator().begin();
+    beganAt = world.scheduler().now();
+    for (Strike strike : strikes) {
+      if (!strike.kind().isProcedure()) {
+        world.scheduler().after(strike.atNanos(), () -> begin(strike));
+      }
+    }
+  }
+
+  /**
+   * Lets this much time pass from {@link #begin}, and more if a procedure has not ended by then.
+   */
+  public void run(long durationNanos) {
+    long end = beganAt + durationNanos;
+    for (Strike strike : strikes) {
+      if (strike.kind().isProcedure() && strike.atNanos() < durationNanos) {
+        world.runUntil(Math.max(world.scheduler().now(), beganAt + strike.atNanos()));
+        if (world.verdict().violation() == null && world.scheduler().now() < end) {
+          begin(strike);
+        }
+      }
+    }
+    world.runUntil(Math.max(world.scheduler().now(), end));
+  }
+
+  /** A fault that is one of these kinds each time. The caller ends it. */
+  public Fault anyOf(List<FaultKind> kinds) {
+    return (cluster, chance) ->
+        inject(new Strike(kinds.get(chance.below(kinds.size())), 0, 0, chance.nextLong()));
+  }
+
+  /** Returns what ends the fault; null if it has not begun. */
+  private Runnable inject(Strike strike) {
+    Runnable end = strike.kind().fault().begin(world, SeededRandom.ofSeed(strike.draw()));
+    if (end != null) {
+      begun.merge(strike.kind(), 1L, Long::sum);
+      world.trace().note("fault", 0, strike.draw(), strike);
+    }
+    return end;
+  }
+
+  /** Ends all faults. */
+  public void heal() {
+    healAllBut(List.of());
   }
 
   private void begin(Strike strike) {
     if (!world.isOpen()) {
       return;
     }
-    Runnable end = strike.kind().fault().begin(world, SeededRandom.ofSeed(strike.draw()));
-    if (end == null) {
-      return;
-    }
-    begun.merge(strike.kind(), 1L, Long::sum);
-    world.trace().note("fault", 0, strike.draw(), strike);
-    if (end != Fault.BY_ITSELF) {
+    Runnable end = inject(strike);
+    if (end != null && end != Fault.BY_ITSELF) {
       lasting.add(end);
       world.scheduler().after(strike.forNanos(), () -> end(end));
     }
@@ -103,32 +138,16 @@ public final class Nemesis {
     }
   }
 
-  /** A member has crashed: it comes back after a while. */
-  private void onCrash(SimulatedMember<?> member) {
-    if (world.isOpen()) {
-      long down = member.chance().logUniform(SHORTEST_DOWN, LONGEST_DOWN);
-      world
-          .scheduler()
-          .after(
-              down,
-              () -> {
-                if (world.isOpen()) {
-                  member.start();
-                }
-              });
-    }
-  }
-
   /** No more harm, and what was done is made good: everybody runs, but those who are left. */
-  void healAllBut(List<? extends SimulatedMember<?>> left) {
+  void healAllBut(List<? extends Machine> left) {
     world.close();
-    world.trace().note("heal", 0, "all but " + left.stream().map(SimulatedMember::id).toList());
+    world.trace().note("heal", 0, "all but " + left.stream().map(Machine::id).toList());
     List<Runnable> ends = List.copyOf(lasting);
     lasting.clear();
     // First the disks: what a paused member has yet to write would meet a fault that was planned.
     world.members().forEach(member -> member.disk().heal());
     ends.forEach(Runnable::run);
-    for (SimulatedMember<?> member : List.copyOf(world.members())) {
+    for (Machine member : List.copyOf(world.members())) {
       if (!left.contains(member)) {
         member.heal();
       }

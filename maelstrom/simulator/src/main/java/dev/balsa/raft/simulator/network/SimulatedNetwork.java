@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.network;
 
+import dev.balsa.raft.message.Message;
 import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.function.BiPredicate;
 
 /**
  * The wires: what is put on one arrives later, or never, or twice, or after what was sent behind
@@ -145,6 +148,14 @@ public final class SimulatedNetwork {
 
     private boolean flaps;
     private long lastArrival;
+
+    /** 0 for no limit. */
+    private long bytesPerSecond;
+
+    private long latencyNanos;
+
+    /** When the last byte that it has been given leaves. */
+    private long busyUntil;
   }
 
   private static final long MAX_STRAY_NANOS = 30_000_000_000L;
@@ -182,6 +193,10 @@ public final class SimulatedNetwork {
   private Runnable onCorruptTransfer;
 
   private boolean hasSlowTransfers;
+  private BiPredicate<Message, Frame> filter;
+
+  /** The members that send nothing and close nothing. */
+  private final BitSet silent = new BitSet();
 
   public SimulatedNetwork(Scheduler scheduler, SeededRandom chance, Trace trace) {
     this.scheduler = scheduler;
@@ -219,7 +234,7 @@ public final class SimulatedNetwork {
 
   /** Whether frames arrive soon, once and in order, unless their wire is cut. */
   public boolean isHealthy() {
-    return conditions.equals(Conditions.HEALTHY) && !staleReplies.holdsBack();
+    return conditions.equals(Conditions.HEALTHY) && !staleReplies.holdsBack() && filter == null;
   }
 
   public Conditions conditions() {
@@ -254,6 +269,51 @@ public final class SimulatedNetwork {
       wire(id, other).flaps = flaps;
       wire(other, id).flaps = flaps;
     }
+  }
+
+  /**
+   * Limits the bandwidth of both ways between two members, and adds latency. With 0 and 0 the link
+   * is as before, and what was queued on it is lost with the connection.
+   */
+  public void throttle(long one, long other, long bytesPerSecond, long latencyNanos) {
+    for (Wire wire : List.of(wire(one, other), wire(other, one))) {
+      wire.bytesPerSecond = bytesPerSecond;
+      wire.latencyNanos = latencyNanos;
+      if (bytesPerSecond == 0 && latencyNanos == 0 && wire.lastArrival > scheduler.now()) {
+        wire.resets++;
+        wire.busyUntil = 0;
+        wire.lastArrival = 0;
+      }
+    }
+  }
+
+  /** How long so many bytes wait for the link and occupy it. They delay all that follows them. */
+  long occupy(long from, long to, long bytes) {
+    Wire wire = wire(from, to);
+    if (wire.bytesPerSecond == 0) {
+      return 0;
+    }
+    wire.busyUntil =
+        Math.max(wire.busyUntil, scheduler.now()) + bytes * 1_000_000_000L / wire.bytesPerSecond;
+    return wire.busyUntil - scheduler.now();
+  }
+
+  /** While a member is silent, a fetch from it does not notice that its link is cut. */
+  public void setSilent(long id, boolean isSilent) {
+    silent.set((int) id, isSilent);
+  }
+
+  boolean isSilent(long id) {
+    return silent.get((int) id);
+  }
+
+  /** Shows the filter each message that is sent, and loses those that it rejects; null to end. */
+  public void filter(BiPredicate<Message, Frame> newFilter) {
+    filter = newFilter;
+  }
+
+  boolean passes(Message message, Frame frame) {
+    return filter == null || filter.test(message, frame);
   }
 
   /** From now on what a member is sent is held up, or that arrives at last. */
@@ -342,7 +402,7 @@ public final class SimulatedNetwork {
   }
 
   /** The frame arrives then, whatever has become of its connection. */
-  void deliverAfter(long delayNanos, Frame frame) {
+  public void deliverAfter(long delayNanos, Frame frame) {
     scheduler.after(delayNanos, () -> deliver(frame));
   }
 
@@ -383,7 +443,11 @@ public final class SimulatedNetwork {
   }
 
   private void deliverLater(Wire wire, Frame frame) {
-    long arrival = scheduler.now() + drawDelay();
+    long arrival =
+        scheduler.now()
+            + drawDelay()
+            + wire.latencyNanos
+            + occupy(frame.from(), frame.to(), frame.bytes().length);
     if (conditions.isOrdered) {
       arrival = Math.max(arrival, wire.lastArrival + 1);
     }

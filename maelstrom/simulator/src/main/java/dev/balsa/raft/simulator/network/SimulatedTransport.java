@@ -13,7 +13,11 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -66,6 +70,7 @@ public final class SimulatedTransport implements Transport {
   /** The latest connection of each member id. A copy of a directory dials from another address. */
   private final TreeMap<Long, Incoming> incoming = new TreeMap<>();
 
+  private final Map<SnapshotStore.Source, SnapshotRequest> sending = new LinkedHashMap<>();
   private LogIdentity self;
   private Listener listener;
   private boolean closed;
@@ -148,7 +153,8 @@ public final class SimulatedTransport implements Transport {
     }
     Frame frame = frame(group, message, to, peer);
     world.trace().note("send", id(), frame.digest(), message);
-    if (!world.network().staleReplies().maybeHoldBack(message, frame)) {
+    if (world.network().passes(message, frame)
+        && !world.network().staleReplies().maybeHoldBack(message, frame)) {
       world.network().send(frame);
     }
     world.network().staleReplies().onSend(group, message, frame);
@@ -371,17 +377,29 @@ public final class SimulatedTransport implements Transport {
             ? listener.openSnapshot(request.group(), request.snapshot())
             : listener.openCheckpoint(request.group(), request.snapshot(), end);
     snapshotsBeingSent += source == null ? 0 : 1;
+    if (source != null && end < 0) {
+      sending.put(source, request);
+    }
     return source;
   }
 
   /** Nobody reads this one any more. */
   void closeSnapshot(SnapshotStore.Source source) {
     snapshotsBeingSent--;
+    sending.remove(source);
     try {
       source.close();
     } catch (IOException e) {
       world.trace().note("not closed", id(), e.getMessage());
     }
+  }
+
+  /** The indexes of this group's snapshots that peers are reading. */
+  public List<Long> indexesBeingSent(long group) {
+    return sending.values().stream()
+        .filter(each -> each.group() == group)
+        .map(each -> each.snapshot().index())
+        .toList();
   }
 
   public int snapshotsBeingSent() {

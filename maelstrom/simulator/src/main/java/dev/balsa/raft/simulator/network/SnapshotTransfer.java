@@ -12,6 +12,11 @@ import java.io.IOException;
 final class SnapshotTransfer {
   private static final int MAX_PIECE_BYTES = 4096;
 
+  /** The default {@code snapshotTimeout} of the Netty transport. */
+  private static final long TIMEOUT_NANOS = 30_000_000_000L;
+
+  private static final long SILENT_LOOK_NANOS = 100_000_000;
+
   private final Surroundings world;
   private final SimulatedTransport local;
   private final Transport.SnapshotRequest request;
@@ -23,6 +28,7 @@ final class SnapshotTransfer {
   private SimulatedTransport remote;
   private SnapshotStore.Source source;
   private SnapshotStore.Sink sink;
+  private long silentNanos;
 
   SnapshotTransfer(
       Surroundings world,
@@ -80,14 +86,20 @@ final class SnapshotTransfer {
     world
         .trace()
         .note("fetch", local.id(), sink.position(), request + " from byte " + sink.position());
-    next();
+    next(0);
   }
 
-  private void next() {
-    local.later(world.network().drawTransferDelay(), () -> step(this::copy));
+  private void next(int bytes) {
+    long queued = world.network().occupy(remote.id(), local.id(), bytes);
+    local.later(queued + world.network().drawTransferDelay(), () -> step(this::copy));
   }
 
   private void copy() throws IOException {
+    if (world.network().isSilent(remote.id()) && silentNanos < TIMEOUT_NANOS) {
+      silentNanos += SILENT_LOOK_NANOS;
+      local.later(SILENT_LOOK_NANOS, () -> step(this::copy));
+      return;
+    }
     requireReachable();
     byte[] piece = new byte[1 + world.chance().below(MAX_PIECE_BYTES)];
     int[] read = {-1};
@@ -112,7 +124,7 @@ final class SnapshotTransfer {
     if (read[0] > 0) {
       world.network().maybeCorrupt(piece, read[0]);
       sink.write(piece, 0, read[0]);
-      next();
+      next(read[0]);
       return;
     }
     sink.commit();

@@ -52,6 +52,7 @@ public final class DatabaseFiles {
   private boolean hasTorn;
   private boolean wasOpened;
   private boolean isBehind;
+  private boolean isCorrupt;
   private String lastCrash = "its first start";
 
   public DatabaseFiles(SeededRandom chance) {
@@ -81,6 +82,17 @@ public final class DatabaseFiles {
     lastCrash = "the loss of its database";
   }
 
+  /** Overwrites the database of a member that is down. */
+  public void corrupt() {
+    replace(now().overwritten());
+    isCorrupt = true;
+  }
+
+  /** Whether it was overwritten, and has not been opened or replaced since. */
+  public boolean isCorrupt() {
+    return isCorrupt;
+  }
+
   /** Whether the database was replaced, and may still need the state of another member. */
   public boolean isBehind() {
     return isBehind;
@@ -102,6 +114,7 @@ public final class DatabaseFiles {
   public void onFlushed(FileImage image, long lastCommand) {
     flushed = image;
     promised = lastCommand;
+    isCorrupt = false;
   }
 
   /** If the installation is interrupted, the host starts it again on an empty database. */

@@ -92,7 +92,7 @@ public final class FileImage {
         && Files.exists(file.resolveSibling(name.replaceFirst("shm$", "wal")));
   }
 
-  boolean hasSameFiles(FileImage other) {
+  public boolean hasSameFiles(FileImage other) {
     return files.keySet().equals(other.files.keySet()) && changedIn(other).isEmpty();
   }
 
@@ -185,5 +185,19 @@ public final class FileImage {
     try (Stream<Path> paths = Files.walk(directory)) {
       return paths.toList();
     }
+  }
+
+  /** The same files with every bit set, which no database should take for its own. */
+  public FileImage overwritten() {
+    TreeMap<Path, byte @Nullable []> garbage = new TreeMap<>();
+    files.forEach(
+        (name, bytes) -> {
+          byte[] ones = bytes == null ? null : new byte[bytes.length];
+          if (ones != null) {
+            Arrays.fill(ones, (byte) -1);
+          }
+          garbage.put(name, ones);
+        });
+    return new FileImage(garbage);
   }
 }

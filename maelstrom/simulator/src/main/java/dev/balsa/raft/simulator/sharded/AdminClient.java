@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +27,12 @@ final class AdminClient {
 
   AdminClient(Deployment<?> world) {
     this.world = world;
-    this.random = world.random.fork("admin");
+    this.random = world.chance().fork("admin");
   }
 
   /** One attempt; {@code next} gets its failure, or nothing if it succeeded. */
   void once(String name, Action action, Consumer<Optional<Throwable>> next) {
-    HostProcess<?, ?, ?> process = Deployment.pick(world.active(), random).process;
+    ShardProgram<?, ?, ?> process = Deployment.pick(world.members(), random).program();
     if (process == null) {
       after(20, name, () -> once(name, action, next));
       return;
@@ -53,7 +54,7 @@ final class AdminClient {
   }
 
   /** Repeats the call until it succeeds. */
-  void insist(Event event, long subject, Action action, Runnable next) {
+  void insist(ShardEvent event, long subject, Action action, Runnable next) {
     String name = event + " " + subject;
     once(
         name,

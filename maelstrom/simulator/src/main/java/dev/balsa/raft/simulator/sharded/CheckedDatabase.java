@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.spi.DurableStateMachine;
@@ -31,12 +32,11 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
   private final List<Checkpoint> unreleased = new ArrayList<>();
 
   CheckedDatabase(
-      HostProcess<?, R, M> process, long shard, M machine, DurableStateMachine<?> database) {
+      ShardProgram<?, R, M> process, long shard, M machine, DurableStateMachine<?> database) {
     super(process, shard, machine);
     this.database = database;
-    this.files = new DatabaseFiles(process.server.random);
-    process.world.expect(Event.DATABASE_CRASH);
-    process.world.expect(Event.TORN_DATABASE_WRITE);
+    this.files = new DatabaseFiles(process.server.chance());
+    process.world.databases().add(files);
   }
 
   @Override
@@ -45,13 +45,21 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
     try {
       index = database.open(context);
     } catch (IOException e) {
-      process.onFailure("cannot open shard " + shard, e);
+      if (process.server.databases.behind.contains(shard)) {
+        // Shards tries again, and then finds no files.
+        process.world.marks().on(Excuse.DATABASE_DELETED);
+        FileImage.EMPTY.writeTo(context.directory());
+      } else {
+        process.server.onFailure("cannot open shard " + shard, e);
+      }
       throw e;
     }
     files.onOpening(context.directory());
+    process.server.databases.directories.put(shard, context.directory());
+    process.server.databases.schemas.merge(shard, process.release.version(), Math::max);
     applied = checker.lastEntryUpTo(index);
     files.onFlushed(files.now(), applied);
-    long flushed = process.server.flushed.getOrDefault(shard, 0L);
+    long flushed = process.server.databases.flushed.getOrDefault(shard, 0L);
     if (index < flushed) {
       checker.violated(
           Property.DURABILITY,
@@ -62,11 +70,18 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
     return index;
   }
 
+  /** A rollback does not undo a schema step, so the older release then has the newer schema. */
+  @Override
+  int schema() {
+    return process.server.databases.schemas.getOrDefault(shard, process.release.version());
+  }
+
   @Override
   public void apply(Batch<Applied<R>> batch) {
     FileImage before = begin(DatabaseFiles.Step.APPLY);
     super.apply(batch);
     end(before);
+    process.server.databases.behind.remove(shard);
   }
 
   @Override
@@ -89,8 +104,8 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
     end(before);
     onDurable(checker.lastEntryUpTo(index));
     CompletableFuture<Long> reported = new CompletableFuture<>();
-    process.later(
-        process.server.random.logUniform(10_000, 200_000_000), () -> reported.complete(index));
+    process.server.later(
+        process.server.chance().logUniform(10_000, 200_000_000), () -> reported.complete(index));
     return reported;
   }
 
@@ -99,11 +114,15 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
     FileImage before = begin(DatabaseFiles.Step.CHECKPOINT);
     Checkpoint checkpoint = database.checkpoint(directory);
     unreleased.add(checkpoint);
+    int schema = schema();
     end(before);
     return new Checkpoint() {
       @Override
       public void write() throws IOException {
         checkpoint.write();
+        if (schema > process.world.firstVersion) {
+          checker.upgradedCheckpoints.add(FileImage.of(directory));
+        }
       }
 
       @Override
@@ -119,7 +138,7 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
     try {
       database.verifyCheckpoint(directory);
     } catch (IOException e) {
-      process.onFailure("cannot verify a checkpoint of shard " + shard, e);
+      process.server.onFailure("cannot verify a checkpoint of shard " + shard, e);
       throw e;
     }
   }
@@ -128,18 +147,28 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
   public void install(Path directory, long index) throws IOException {
     // After a crash the host repeats the installation on an empty database. It has recorded that
     // even if the process has died in the checkpoint of the old one.
-    process.server.flushed.remove(shard);
+    process.server.databases.flushed.remove(shard);
+    process.server.databases.schemas.put(shard, schemaOf(directory));
     FileImage before = begin(DatabaseFiles.Step.INSTALL);
     database.install(directory, index);
     end(before);
     applied = checker.lastEntryUpTo(index);
     onDurable(applied);
+    process.server.databases.behind.remove(shard);
     checkState("after installing a checkpoint");
+  }
+
+  private int schemaOf(Path checkpoint) {
+    boolean isUpgraded =
+        !checker.upgradedCheckpoints.isEmpty()
+            && checker.upgradedCheckpoints.stream()
+                .anyMatch(FileImage.of(checkpoint)::hasSameFiles);
+    return isUpgraded ? process.world.lastVersion : process.release.version();
   }
 
   private void onDurable(long index) {
     files.onFlushed(files.now(), index);
-    process.server.flushed.put(shard, index);
+    process.server.databases.flushed.put(shard, index);
   }
 
   /** Returns the files if the process is to die in this step. */
@@ -154,8 +183,8 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
   private void end(@Nullable FileImage before) {
     if (before != null) {
       files.dieAfter(before);
-      process.world.count(Event.DATABASE_CRASH, process.id());
-      process.exit();
+
+      process.server.exit();
       throw new IllegalStateException("the simulated process dies in " + process.fatalStep);
     }
   }
@@ -168,9 +197,6 @@ final class CheckedDatabase<R, M extends TypedMachine<?, R>> extends CheckedMach
       unreleased.forEach(Checkpoint::release);
       close();
       files.crash(mode);
-      if (files.hasTorn()) {
-        process.world.count(Event.TORN_DATABASE_WRITE, process.id());
-      }
     }
   }
 }

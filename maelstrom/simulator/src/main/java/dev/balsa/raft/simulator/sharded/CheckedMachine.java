@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
 /** Wraps a user's state machine, and shows the shard's checker every entry, result and state. */
 @NullMarked
 class CheckedMachine<R, M extends TypedMachine<?, R>> implements StateMachine<Applied<R>> {
-  final HostProcess<?, R, ?> process;
+  final ShardProgram<?, R, ?> process;
   final long shard;
   final M machine;
   final ShardChecker<?, ?, R> checker;
@@ -34,7 +34,7 @@ class CheckedMachine<R, M extends TypedMachine<?, R>> implements StateMachine<Ap
 
   private final Function<M, String> checkedState;
 
-  CheckedMachine(HostProcess<?, R, M> process, long shard, M machine) {
+  CheckedMachine(ShardProgram<?, R, M> process, long shard, M machine) {
     this.process = process;
     this.shard = shard;
     this.machine = machine;
@@ -51,9 +51,15 @@ class CheckedMachine<R, M extends TypedMachine<?, R>> implements StateMachine<Ap
         machine instanceof Versioned versioned ? versioned.version() : 1);
   }
 
+  /** The release whose schema the state has. Only states of one schema are compared. */
+  int schema() {
+    return process.release.version();
+  }
+
   final void checkState(String when) {
     try {
-      checker.onState(position(), process.release.version(), checkedState.apply(machine), when);
+      checker.onState(
+          position(), process.release.version(), schema(), checkedState.apply(machine), when);
     } catch (RuntimeException | AssertionError e) {
       checker.violated(Property.INVARIANT, position(), when + ": " + Verdict.describe(e));
     }

@@ -27,7 +27,7 @@ final class Convergence {
   /** Reads the catalog, which takes simulated time, and returns what has not settled. */
   List<String> problems() {
     List<ShardInfo> catalog = new ArrayList<>();
-    HostProcess<?, ?, ?> reader = world.active().get(0).process;
+    ShardProgram<?, ?, ?> reader = world.members().get(0).program();
     if (reader != null) {
       reader.<List<ShardInfo>>call(
           () -> reader.shards().list(),
@@ -37,7 +37,7 @@ final class Convergence {
             }
           });
     }
-    world.pass(200);
+    world.passMillis(200);
     List<Long> listed = catalog.stream().map(ShardInfo::id).toList();
     if (!listed.containsAll(created)
         || listed.stream().anyMatch(world.placements.doomed::contains)) {
@@ -54,18 +54,18 @@ final class Convergence {
         problems.add(shard + " has " + PlacementChecker.describe(members));
       }
     }
-    for (Server<?> server : world.active()) {
-      if (server.process == null) {
-        problems.add("host " + server.id + " is down");
+    for (Server<?> server : world.members()) {
+      if (server.program() == null) {
+        problems.add("host " + server.id() + " is down");
       } else {
-        checkHost(server.process, catalog, problems);
+        checkHost(server.program(), catalog, problems);
       }
     }
     return problems;
   }
 
   private void checkHost(
-      HostProcess<?, ?, ?> process, List<ShardInfo> catalog, List<String> problems) {
+      ShardProgram<?, ?, ?> process, List<ShardInfo> catalog, List<String> problems) {
     Set<Long> wanted = new TreeSet<>(Set.of(Shards.CATALOG_GROUP));
     for (ShardInfo shard : catalog) {
       if (shard.replicas().contains(process.id())) {
@@ -87,8 +87,8 @@ final class Convergence {
 
   /** Requires that no running replica has a deadline before this time. */
   void checkDeadlines(long millis) {
-    for (Server<?> server : world.active()) {
-      HostProcess<?, ?, ?> process = server.process;
+    for (Server<?> server : world.members()) {
+      ShardProgram<?, ?, ?> process = server.program();
       if (process == null) {
         continue;
       }

@@ -1,53 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
-import dev.balsa.raft.netty.ProtobufMessageCodec;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.service.Timed;
-import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
-import dev.balsa.raft.simulator.network.SimulatedTransport;
-import dev.balsa.raft.simulator.network.Surroundings;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
-import dev.balsa.raft.simulator.time.Scheduler;
+import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.simulator.time.Trace;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
-/** The hosts, network, time and checkers of one seed. */
+/** The cluster of a sharded service: five hosts, and the checkers of its shards. */
 @NullMarked
-final class Deployment<R> {
+public final class Deployment<R> extends Cluster<Server<R>> {
   static final int HOSTS = 5;
   static final int REPLICAS = 3;
   static final long MILLI = 1_000_000;
 
-  /** Far from today, so that a machine that reads the real clock disagrees with its model. */
-  private static final long START_MILLIS = 1_000_000_000_000L;
+  private static final long TOLERANCE_MILLIS = 2_000;
 
-  final SeededRandom random;
-  final Scheduler scheduler;
-  final Trace trace;
-  final Verdict verdict = new Verdict();
-  final SimulatedNetwork network;
-  final Surroundings surroundings;
-  final NodeOptions options;
-  final Members founders =
-      Members.of(Map.of(1L, World.addressOf(1), 2L, World.addressOf(2), 3L, World.addressOf(3)));
   final TemporaryDirectory directory = new TemporaryDirectory();
-  final List<Server<R>> servers = new ArrayList<>();
   final List<ClientCall> calls = new ArrayList<>();
-  final PlacementChecker placements = new PlacementChecker(verdict);
+  final PlacementChecker placements = new PlacementChecker(verdict());
   final SortedMap<String, Long> events = new TreeMap<>();
   final List<String> timeline = new ArrayList<>();
+  final AdminClient admin = new AdminClient(this);
+  final PlacementWorkload operator = new PlacementWorkload(this, admin);
+  final ShardCallers<R> clients = new ShardCallers<>(this);
+  final int firstVersion;
+  final int lastVersion;
 
   /** A slow clock and an unreachable voter together leave no quorum that knows the time. */
   boolean mayTimeLag;
@@ -58,58 +56,115 @@ final class Deployment<R> {
    */
   final int untimedVersion;
 
-  long leaders;
-  long crashes;
+  /** Whether a {@link Drill} has taken over. It ends the run with checks of its own. */
+  boolean isDrill;
 
+  /** Whether hosts run on volumes that lack what they have promised. */
+  boolean isRewritten;
+
+  Members founders = membersOf(LongStream.rangeClosed(1, REPLICAS));
   private final Specification<?, ?, R> specification;
   private final Map<Long, ShardChecker<?, ?, R>> checkers = new TreeMap<>();
+  private final List<DatabaseFiles> databases = new ArrayList<>();
+  private int databaseVolumes;
 
-  Deployment(SeededRandom random, Release<?, R, ?> release, Specification<?, ?, R> specification) {
-    this.random = random;
-    var probe = release.machines().apply(1);
-    this.untimedVersion = probe instanceof Timed ? 0 : release.version();
+  Deployment(
+      SeededRandom random,
+      Set<Feature> features,
+      Release<?, R, ?> first,
+      Release<?, R, ?> last,
+      Specification<?, ?, R> specification) {
+    super(random, drawOptions(random.fork("settings"), features), features);
+    var probe = first.machines().apply(1);
+    this.untimedVersion = probe instanceof Timed ? 0 : first.version();
+    use(Feature.SHARDS);
+    useFeaturesOf(probe);
     Release.close(probe);
+    this.firstVersion = first.version();
+    this.lastVersion = last.version();
     this.specification = specification;
-    this.scheduler = new Scheduler(random);
-    this.trace = new Trace(scheduler);
-    this.network = new SimulatedNetwork(scheduler, random, trace);
-    this.surroundings =
-        new Surroundings(
-            network, random.fork("transports"), trace, new ProtobufMessageCodec(), this::transport);
-    SeededRandom settings = random.fork("settings");
-    this.options =
-        NodeOptions.builder()
-            .tick(Duration.ofMillis(20))
-            .electionTicks(10)
-            .heartbeatTicks(3)
-            .requestTimeout(Duration.ofSeconds(1))
-            .maxCommandBytes(8 << 10)
-            .snapshotEvery(settings.logUniform(16, 255))
-            .trailingEntries(settings.logUniform(1, 100))
-            .sleepAfterTicks(settings.oneIn(2) ? 0 : 30)
-            .balanceLeaders(settings.oneIn(2))
-            .scrubBytesPerSecond(0)
-            .repair(true)
-            .seed(settings.nextLong())
-            .build();
     for (long id = 1; id <= HOSTS; id++) {
-      servers.add(new Server<>(this, id, release));
-      network.attach(id, server(id));
+      attach(new Server<>(this, id, first));
     }
   }
 
-  private @Nullable SimulatedTransport transport(long id) {
-    HostProcess<?, R, ?> process = server(id).process;
-    return process == null ? null : process.transport;
-  }
-
-  Server<R> server(long id) {
-    return servers.get((int) id - 1);
+  private static NodeOptions drawOptions(SeededRandom settings, Set<Feature> features) {
+    return optionsFor(features)
+        .tick(Duration.ofMillis(20))
+        .electionTicks(10)
+        .heartbeatTicks(3)
+        .requestTimeout(Duration.ofSeconds(1))
+        .maxCommandBytes(8 << 10)
+        .snapshotEvery(settings.logUniform(16, 255))
+        .trailingEntries(settings.logUniform(1, 100))
+        .sleepAfterTicks(settings.oneIn(2) ? 0 : 30)
+        .balanceLeaders(settings.oneIn(2))
+        .scrubBytesPerSecond(1 << 17)
+        .seed(settings.nextLong())
+        .build();
   }
 
   /** The hosts that have not been removed. */
-  List<Server<R>> active() {
-    return servers.stream().filter(server -> !server.isRetired).toList();
+  @Override
+  public List<Server<R>> members() {
+    return allMachines().stream().filter(server -> !server.hasStopped()).toList();
+  }
+
+  @Override
+  public Members bootstrap() {
+    return founders;
+  }
+
+  @Override
+  public List<DatabaseFiles> databases() {
+    return databases;
+  }
+
+  /** One host at a time, and only while every other has all that its groups rely on it for. */
+  @Override
+  public boolean canSpare(long member) {
+    return repairs()
+        && placements.of(Shards.CATALOG_GROUP).isBound()
+        && members().stream().allMatch(server -> server.id() == member || isWhole(server))
+        && placements.all().stream().allMatch(members -> survives(members, member));
+  }
+
+  private boolean isWhole(Server<R> server) {
+    server.disk().noticeRepair();
+    return server.isUp()
+        && !server.disk().isDoubtful()
+        && server.databases.behind.isEmpty()
+        && server.host().repairs().isEmpty()
+        && server.host().storedGroups().stream()
+            .allMatch(group -> !placements.of(group).members().isEmpty());
+  }
+
+  /** Whether a group has a quorum without this host, of directories that it has bound. */
+  private boolean survives(Membership members, long lost) {
+    return members.isBound()
+        && members.members().stream()
+            .noneMatch(each -> each.autoPromote() && !members.isVoter(each.id()))
+        && Quorums.isQuorum(
+            members,
+            id ->
+                id != lost
+                    && !member(id).hasStopped()
+                    && members.member(id).memberId().incarnation()
+                        == member(id).disk().incarnation());
+  }
+
+  @Override
+  protected void onViolation(
+      long group, Set<Founding> foundings, Property property, String detail) {
+    if (isRewritten) {
+      marks().on(Excuse.HISTORY_REWRITTEN);
+    } else {
+      super.onViolation(group, foundings, property, detail);
+    }
+  }
+
+  DatabaseVolume newDatabaseVolume() {
+    return new DatabaseVolume(directory.path().resolve("databases-" + ++databaseVolumes));
   }
 
   static <T> T pick(List<T> choices, SeededRandom random) {
@@ -121,33 +176,37 @@ final class Deployment<R> {
   }
 
   long trueMillis() {
-    return START_MILLIS + scheduler.now() / MILLI;
+    return MemberClock.FIRST_EPOCH_MILLIS + scheduler().now() / MILLI;
+  }
+
+  /**
+   * How far the replicated time may be from the true time: a leader passes its clock's error on.
+   */
+  long toleranceMillis() {
+    return TOLERANCE_MILLIS
+        + allMachines().stream().mapToLong(server -> server.clock().strayedNanos()).sum() / MILLI;
   }
 
   void after(long millis, Runnable action) {
-    scheduler.after(millis * MILLI, action);
+    scheduler().after(millis * MILLI, action);
+  }
+
+  void passMillis(long millis) {
+    pass(millis * MILLI);
   }
 
   void note(String what, long host, String detail) {
-    trace.note(what, host, detail);
-    timeline.add(scheduler.now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
+    trace().note(what, host, detail);
+    timeline.add(scheduler().now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
   }
 
-  /** Lists this kind in the report, also if it never takes effect. */
-  void expect(Event event) {
+  /** Lists this kind in the report, also if it never happens. */
+  void expect(ShardEvent event) {
     events.putIfAbsent(event.toString(), 0L);
   }
 
-  void count(Event event, long host) {
+  void count(ShardEvent event, long host) {
     events.merge(event.toString(), 1L, Long::sum);
     note(event.toString(), host, "");
-  }
-
-  /** Lets time pass, unless a property is violated. */
-  void pass(long millis) {
-    long until = scheduler.now() + millis * MILLI;
-    while (verdict.violation() == null && scheduler.runNext(until)) {
-      // The events call the checkers.
-    }
   }
 }

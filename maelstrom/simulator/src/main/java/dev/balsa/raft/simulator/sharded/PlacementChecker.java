@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -19,6 +20,12 @@ final class PlacementChecker {
   /** The shards that the operator has asked to delete. */
   final Set<Long> doomed = new TreeSet<>();
 
+  /** By shard: its number of replicas, where that is not {@link Deployment#REPLICAS}. */
+  final Map<Long, Integer> sizes = new TreeMap<>();
+
+  /** After a restore or a forced recovery, the configurations that it knows no longer apply. */
+  boolean isOff;
+
   private final Verdict verdict;
   private final Map<Long, Membership> committed = new TreeMap<>();
 
@@ -28,6 +35,14 @@ final class PlacementChecker {
 
   Membership of(long group) {
     return committed.getOrDefault(group, Membership.NONE);
+  }
+
+  /** The configurations of the catalog, and of the shards that are not being deleted. */
+  List<Membership> all() {
+    return committed.keySet().stream()
+        .filter(group -> !doomed.contains(group))
+        .map(this::of)
+        .toList();
   }
 
   /** Returns whether the configuration is new. */
@@ -41,7 +56,9 @@ final class PlacementChecker {
         members.members().stream()
             .filter(each -> members.isVoter(each.id()) || each.autoPromote())
             .count();
-    if (group != Shards.CATALOG_GROUP && voters < Deployment.REPLICAS) {
+    if (!isOff
+        && group != Shards.CATALOG_GROUP
+        && voters < sizes.getOrDefault(group, Deployment.REPLICAS)) {
       verdict.violated(
           Property.LAST_COPY,
           "shard "
@@ -53,7 +70,7 @@ final class PlacementChecker {
   }
 
   void onReplicaDeleted(long shard, long host) {
-    if (!doomed.contains(shard) && of(shard).contains(host)) {
+    if (!isOff && !doomed.contains(shard) && of(shard).contains(host)) {
       verdict.violated(
           Property.LAST_COPY,
           "host %s deletes its replica of shard %s, which still needs it: %s"

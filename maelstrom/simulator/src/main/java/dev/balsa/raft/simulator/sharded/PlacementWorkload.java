@@ -3,12 +3,15 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.fault.Victims;
+import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -32,7 +35,7 @@ final class PlacementWorkload {
   PlacementWorkload(Deployment<?> world, AdminClient admin) {
     this.world = world;
     this.admin = admin;
-    this.random = world.random.fork("placement");
+    this.random = world.chance().fork("placement");
     this.leaving = random.between(1, Deployment.HOSTS - 1);
   }
 
@@ -43,7 +46,8 @@ final class PlacementWorkload {
           while (lastShard < count) {
             long id = ++lastShard;
             Set<Long> hosts = drawHosts(Deployment.HOSTS - 1);
-            admin.insist(Event.CREATE, id, shards -> shards.create(id, hosts), () -> live.add(id));
+            admin.insist(
+                ShardEvent.CREATE, id, shards -> shards.create(id, hosts), () -> live.add(id));
           }
         });
   }
@@ -65,34 +69,23 @@ final class PlacementWorkload {
     isStopped = true;
   }
 
-  /** Whether every founder of every group has taken part, so that one of them may lose its disk. */
-  boolean isFullyReplicated() {
-    return world.placements.of(Shards.CATALOG_GROUP).isBound()
-        && world.servers.stream()
-            .allMatch(
-                server ->
-                    server.isRetired
-                        || (server.process != null
-                            && server.process.host().storedGroups().stream()
-                                .allMatch(
-                                    group ->
-                                        world.placements.of(group).isBound()
-                                            && !world.placements.of(group).members().isEmpty())));
-  }
-
   private void addHost(long id, Runnable next) {
-    world.after(random.between(0, 200), world.server(id)::start);
-    admin.insist(Event.ADD_HOST, id, shards -> shards.addHost(id, World.addressOf(id)), next);
+    world.after(random.between(0, 200), world.member(id)::start);
+    admin.insist(
+        ShardEvent.ADD_HOST, id, shards -> shards.addHost(id, Cluster.addressOf(id)), next);
   }
 
   private void drainAndRemove() {
+    if (world.isDrill) {
+      return;
+    }
     admin.insist(
-        Event.DRAIN,
+        ShardEvent.DRAIN,
         leaving,
         shards -> shards.drain(leaving),
         () ->
             admin.insist(
-                Event.REMOVE_HOST,
+                ShardEvent.REMOVE_HOST,
                 leaving,
                 shards -> shards.removeHost(leaving),
                 this::retireWhenRemoved));
@@ -102,7 +95,7 @@ final class PlacementWorkload {
     if (world.placements.of(Shards.CATALOG_GROUP).contains(leaving)) {
       admin.after(100, "the removal of host " + leaving, this::retireWhenRemoved);
     } else {
-      world.server(leaving).retire();
+      world.member(leaving).retire();
     }
   }
 
@@ -121,14 +114,68 @@ final class PlacementWorkload {
     long shard = Deployment.pick(live, random);
     if (random.oneIn(12)) {
       create();
-    } else if (random.oneIn(20) && live.size() > 1) {
+    } else if (random.oneIn(20)
+        && live.stream()
+                .filter(id -> id != shard && !world.placements.sizes.containsKey(id))
+                .count()
+            > 0) {
       live.remove(Long.valueOf(shard));
       world.placements.doomed.add(shard);
-      admin.insist(Event.DELETE, shard, shards -> shards.delete(shard), () -> {});
+      admin.insist(ShardEvent.DELETE, shard, shards -> shards.delete(shard), () -> {});
     } else {
-      move(Event.MOVE, shard, drawHost(shard, true), drawHost(shard, false));
+      move(ShardEvent.MOVE, shard, drawHost(shard, true), drawHost(shard, false));
     }
     world.after(random.logUniform(16, 2_000), this::loop);
+  }
+
+  /** A shard id that has not been used, for so many replicas. */
+  long newShard(int replicas) {
+    world.placements.sizes.put(++lastShard, replicas);
+    return lastShard;
+  }
+
+  /**
+   * Creates a shard with 1 to 5 replicas. Returns what deletes it, since one that is on every host
+   * cannot be drained.
+   */
+  Runnable createOddSized(SeededRandom own) {
+    List<Server<?>> candidates = Victims.<Server<?>>shuffled(world, own);
+    Set<Long> hosts = new TreeSet<>();
+    candidates.stream()
+        .limit(own.between(1, Deployment.HOSTS))
+        .forEach(server -> hosts.add(server.id()));
+    long id = newShard(hosts.size());
+    admin.once(
+        "create " + id + " on " + hosts,
+        shards -> shards.create(id, hosts),
+        failure -> {
+          if (failure.isEmpty() && !world.placements.doomed.contains(id)) {
+            world.count(ShardEvent.CREATE, 0);
+            live.add(id);
+          }
+        });
+    return () -> deleteIfCreated(id);
+  }
+
+  private void deleteIfCreated(long id) {
+    if (admin.unfinished.stream().anyMatch(call -> call.startsWith("create " + id + " "))) {
+      admin.after(200, "the creation of " + id, () -> deleteIfCreated(id));
+      return;
+    }
+    live.remove(Long.valueOf(id));
+    world.placements.doomed.add(id);
+    admin.insist(
+        ShardEvent.DELETE,
+        id,
+        shards ->
+            shards
+                .list()
+                .thenCompose(
+                    all ->
+                        all.stream().anyMatch(shard -> shard.id() == id)
+                            ? shards.delete(id).thenApply(deleted -> true)
+                            : CompletableFuture.completedFuture(false)),
+        () -> {});
   }
 
   private void create() {
@@ -139,7 +186,7 @@ final class PlacementWorkload {
         shards -> shards.create(id, hosts),
         failure -> {
           if (failure.isEmpty()) {
-            world.count(Event.CREATE, 0);
+            world.count(ShardEvent.CREATE, 0);
             live.add(id);
           }
         });
@@ -154,7 +201,7 @@ final class PlacementWorkload {
     return host;
   }
 
-  private void move(Event kind, long shard, long from, long to) {
+  private void move(ShardEvent kind, long shard, long from, long to) {
     admin.once(
         "move " + shard + " from " + from + " to " + to,
         shards -> shards.move(shard, from, to),
@@ -162,11 +209,11 @@ final class PlacementWorkload {
           if (failure.isEmpty()) {
             world.count(kind, 0);
             if (!isStopped && random.oneIn(3)) {
-              move(Event.MOVE_BACK, shard, to, from);
+              move(ShardEvent.MOVE_BACK, shard, to, from);
             }
           } else if (failure.get() instanceof ShardException e
               && e.reason() == ShardException.Reason.CANCELLED) {
-            world.count(Event.CANCEL_MOVE, 0);
+            world.count(ShardEvent.CANCEL_MOVE, 0);
           }
         });
     if (random.oneIn(3)) {

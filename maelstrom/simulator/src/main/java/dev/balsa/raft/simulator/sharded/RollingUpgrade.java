@@ -2,7 +2,7 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -38,26 +38,26 @@ final class RollingUpgrade<R> {
     Runnable raise =
         () ->
             admin.insist(
-                Event.RAISE,
+                ShardEvent.RAISE,
                 newer.version(),
                 shards -> shards.raiseVersion(newer.version()),
                 () -> startOldBinary(staying));
-    Runnable again = () -> roll(Event.UPGRADE, 1, raise);
+    Runnable again = () -> roll(ShardEvent.UPGRADE, 1, raise);
     roll(
-        Event.UPGRADE,
+        ShardEvent.UPGRADE,
         1,
         () -> {
-          deploy(staying, older);
-          raiseTooEarly(() -> roll(Event.ROLLBACK, 1, again));
+          staying.deploy(older);
+          raiseTooEarly(() -> roll(ShardEvent.ROLLBACK, 1, again));
         });
   }
 
-  private void roll(Event kind, long host, Runnable next) {
+  private void roll(ShardEvent kind, long host, Runnable next) {
     admin.after(
         pauseMillis,
         kind.toString(),
         () -> {
-          deploy(world.server(host), kind == Event.UPGRADE ? newer : older);
+          world.member(host).deploy(kind == ShardEvent.UPGRADE ? newer : older);
           if (host < Deployment.HOSTS) {
             roll(kind, host + 1, next);
           } else {
@@ -67,35 +67,32 @@ final class RollingUpgrade<R> {
         });
   }
 
-  private void deploy(Server<R> server, Release<?, R, ?> release) {
-    server.release = release;
-    server.crash(CrashMode.KEEP_ALL, server.random.logUniform(10, 200));
-  }
-
   private void raiseTooEarly(Runnable next) {
     admin.once(
         "raise too early",
         shards -> shards.raiseVersion(newer.version()),
         failure -> {
           if (failure.isEmpty()) {
-            world.verdict.violated(
-                Property.OUTCOMES, "the version was raised while a host runs the older one");
+            world
+                .verdict()
+                .violated(
+                    Property.OUTCOMES, "the version was raised while a host runs the older one");
           } else if (String.valueOf(failure.get().getMessage()).contains("supports only version")) {
-            world.count(Event.EARLY_RAISE, 0);
+            world.count(ShardEvent.EARLY_RAISE, 0);
           }
           next.run();
         });
   }
 
   private void startOldBinary(Server<R> server) {
-    deploy(server, older);
+    server.deploy(older);
     admin.unfinished.add(REFUSAL);
     server.onTooOld =
         () -> {
           server.onTooOld = null;
           server.release = newer;
           admin.unfinished.remove(REFUSAL);
-          world.count(Event.OLD_BINARY, server.id);
+          world.count(ShardEvent.OLD_BINARY, server.id());
         };
   }
 }

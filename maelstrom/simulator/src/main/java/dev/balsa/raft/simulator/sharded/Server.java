@@ -1,120 +1,145 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.network.Frame;
-import dev.balsa.raft.simulator.network.SimulatedNetwork;
-import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.host.HostProcess;
+import dev.balsa.raft.simulator.host.Machine;
+import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.wal.sim.CrashMode;
-import dev.balsa.raft.wal.sim.SimulatedFileSystem;
-import java.nio.file.Path;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A host's disk and wall clock, and a supervisor that restarts its process. */
+/** A machine that runs {@link Shards}. Its databases are on a volume of their own. */
 @NullMarked
-final class Server<R> implements SimulatedNetwork.Endpoint {
-  final long id;
-  final SeededRandom random;
-
-  /** By shard: the index that its database has acknowledged as durable. */
-  final Map<Long, Long> flushed = new TreeMap<>();
-
-  Set<Long> deleted = Set.of();
-  SimulatedFileSystem files = new SimulatedFileSystem();
-
+final class Server<R> extends Machine {
   /** What the next start runs. */
   Release<?, R, ?> release;
 
-  @Nullable HostProcess<?, R, ?> process;
-  long clockErrorMillis;
-  boolean isRetired;
+  DatabaseVolume databases;
+  Set<Long> deleted = Set.of();
+  String lastFailure = "";
 
   /** Set while it is expected to refuse to run because its release is too old. */
   @Nullable Runnable onTooOld;
 
   private final Deployment<R> world;
-  private int boots;
-  private int disks;
-  private long incarnation;
+  private @Nullable ShardProgram<?, R, ?> program;
   private boolean wasReordered;
 
   Server(Deployment<R> world, long id, Release<?, R, ?> release) {
+    super(id, world);
     this.world = world;
-    this.id = id;
     this.release = release;
-    this.random = world.random.fork("server", id);
+    this.databases = world.newDatabaseVolume();
   }
 
-  Path machineDirectory() {
-    return world.directory.path().resolve("host-" + id + "-disk-" + disks);
+  /** Null unless the host is up. */
+  @Nullable ShardProgram<?, R, ?> program() {
+    return isUp() ? program : null;
   }
 
-  void start() {
-    if (process == null && !isRetired) {
-      boots++;
-      process = new HostProcess<>(world, this, release);
-      process.start();
+  @Override
+  protected Program newProgram(HostProcess opened) {
+    world.note("start", id(), "version " + release.version());
+    program = new ShardProgram<>(opened, world, this, release);
+    return program;
+  }
+
+  @Override
+  protected void onStartFailed(Exception cause) {
+    if (disk().mayOpenLater()) {
+      exit();
+    } else {
+      onFailure("does not start", cause);
     }
+  }
+
+  /** The host or one of its groups has stopped. The service exits, and is restarted. */
+  void onFailure(String what, Throwable failure) {
+    if (isCrashing()) {
+      return;
+    }
+    exit();
+    world.note("stopped", id(), what + ": " + failure.getMessage());
+    String text = Verdict.describe(failure);
+    if (onTooOld != null && text.contains("supports only version")) {
+      onTooOld.run();
+    } else if (world.isRewritten) {
+      // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
+      lastFailure = what + ": " + failure.getMessage();
+    } else if (!disk().hasFailed() && !disk().isToldBy(failure) && !asksForRepair(failure)) {
+      world
+          .verdict()
+          .violated(
+              Property.NO_FAILURE,
+              "host %s (version %s) %s: %s".formatted(id(), release.version(), what, text));
+    }
+  }
+
+  /** An intact volume has no reason to. */
+  private boolean asksForRepair(Throwable failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart()) {
+        return disk().isDoubtful() || world.isRewritten;
+      }
+    }
+    return false;
   }
 
   /**
-   * A power cut that keeps a batch's trailer and not its data looks like corruption. Repair may
-   * then replace the log and set the databases aside, which is no fault of the user's database.
+   * Repair has set the log and the databases aside. A power cut that keeps a batch's trailer and
+   * not its data looks like corruption, and can cause that too.
    */
-  void onLogOpened(long opened) {
-    if (wasReordered && opened != incarnation) {
-      flushed.clear();
-      world.events.merge(
-          Excuse.PREFIX + "repair replaced a log after a power cut reordered its last write",
-          1L,
-          Long::sum);
+  @Override
+  public void onReplaced() {
+    world.note("set aside", id(), "its log");
+    if (!disk().isDoubtful() && !world.isRewritten) {
+      world.verdict().violated(Property.IDENTITY, "host " + id() + " gives up an intact log");
+    } else if (wasReordered) {
+      world.marks().on(Excuse.REORDERED_WRITE);
     }
-    incarnation = opened;
+    databases.forgetAll();
   }
 
-  /** Returns false if it was down already. */
-  boolean crash(CrashMode mode, long downMillis) {
-    HostProcess<?, R, ?> ended = process;
-    if (ended == null) {
-      return false;
-    }
-    process = null;
-    world.crashes++;
-    world.note("crash", id, mode + " for " + downMillis + " ms");
-    ended.end(mode);
-    files.crash(mode, random);
+  @Override
+  protected void onCrashed(CrashMode mode) {
+    world.note("crash", id(), mode.toString());
     wasReordered = mode == CrashMode.KEEP_SUBSET || mode == CrashMode.TEAR_SECTORS;
-    world.after(downMillis, this::start);
-    return true;
+    closeMachines(mode);
   }
 
-  void emptyDisk(long downMillis) {
-    crash(CrashMode.KEEP_ALL, downMillis);
-    files = new SimulatedFileSystem();
-    flushed.clear();
-    disks++;
+  void closeMachines(CrashMode mode) {
+    if (program != null) {
+      program.machines.values().forEach(machine -> machine.crash(mode));
+      program = null;
+    }
+  }
+
+  /** Kills the host, which comes back with these volumes. */
+  void mount(Volume log, DatabaseVolume otherDatabases) {
+    crash(CrashMode.KEEP_ALL);
+    disk().mount(log);
+    databases = otherDatabases;
     wasReordered = false;
   }
 
-  void retire() {
-    isRetired = true;
-    crash(CrashMode.KEEP_ALL, 0);
+  /** Starts a host that was {@linkplain #retire shut down}. */
+  void switchOn() {
+    setStopped(false);
+    start();
   }
 
-  @Override
-  public void deliver(Frame frame) {
-    HostProcess<?, R, ?> receiver = process;
-    if (receiver != null) {
-      receiver.runOrHold(() -> receiver.transport.receive(frame));
+  /** Kills the host, and starts it soon with this release. */
+  void deploy(Release<?, R, ?> next) {
+    release = next;
+    if (isRunning()) {
+      crash(CrashMode.KEEP_ALL);
+      world.after(chance().logUniform(10, 200), this::start);
     }
-  }
-
-  @Override
-  public int boot() {
-    return process == null ? 0 : boots;
   }
 }

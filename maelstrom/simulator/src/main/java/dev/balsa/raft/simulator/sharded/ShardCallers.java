@@ -41,7 +41,7 @@ final class ShardCallers<R> {
 
   ShardCallers(Deployment<R> world) {
     this.world = world;
-    this.random = world.random.fork("clients");
+    this.random = world.chance().fork("clients");
   }
 
   void start(List<Long> shards) {
@@ -63,7 +63,7 @@ final class ShardCallers<R> {
   }
 
   void call(long shard, Runnable next) {
-    Server<R> server = Deployment.pick(world.active(), random);
+    Server<R> server = Deployment.pick(world.members(), random);
     ClientCall call = new ClientCall(world, shard, server.release.draw(random, shard));
     world.calls.add(call);
     open++;
@@ -81,7 +81,7 @@ final class ShardCallers<R> {
     Consumer<Throwable> retry =
         failure -> {
           lastFailure = failure.toString();
-          world.trace.note("failed", server.id, left, call.key + " " + failure);
+          world.trace().note("failed", server.id(), left, call.key + " " + failure);
           if (left == 1 || failure instanceof RejectedException) {
             if (call.possibleAttempts == 0) {
               refused++;
@@ -92,12 +92,12 @@ final class ShardCallers<R> {
           } else {
             Server<R> target =
                 failure instanceof ShardException redirect && !redirect.replicas().isEmpty()
-                    ? world.server(Deployment.pick(redirect.replicas(), random).id())
-                    : Deployment.pick(world.active(), random);
+                    ? world.member(Deployment.pick(redirect.replicas(), random).id())
+                    : Deployment.pick(world.members(), random);
             world.after(random.logUniform(1, 60), () -> attempt(call, target, left - 1, next));
           }
         };
-    HostProcess<?, R, ?> process = server.process;
+    ShardProgram<?, R, ?> process = server.program();
     if (process == null) {
       retry.accept(new IOException("the host is down"));
     } else {
@@ -113,7 +113,7 @@ final class ShardCallers<R> {
   }
 
   private <C, M extends TypedMachine<C, R>> void send(
-      ClientCall call, HostProcess<C, R, M> process, Consumer<Throwable> retry, Runnable done) {
+      ClientCall call, ShardProgram<C, R, M> process, Consumer<Throwable> retry, Runnable done) {
     C command;
     try {
       command = process.release.codec().decode(call.command);
@@ -121,8 +121,9 @@ final class ShardCallers<R> {
       retry.accept(unknownToThisRelease);
       return;
     }
-    world.trace.note(
-        "call", process.id(), call.shard, call.key + " shard " + call.shard + ": " + command);
+    world
+        .trace()
+        .note("call", process.id(), call.shard, call.key + " shard " + call.shard + ": " + command);
     Optional<Function<M, R>> query = process.release.queries().apply(command);
     ShardChecker<?, ?, R> checker = world.checker(call.shard);
     if (query.isPresent()) {

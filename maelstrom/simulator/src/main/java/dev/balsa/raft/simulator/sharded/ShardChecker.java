@@ -6,8 +6,11 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.service.FileImage;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -21,8 +24,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ShardChecker<S, I, R> {
-  /** How far the replicated time may be from the true time. */
-  private static final long TOLERANCE_MILLIS = 2_000;
 
   /** Where a replica is in the log, with its replicated time and application version there. */
   record Position(long host, long index, boolean isTimed, long millis, int version) {}
@@ -31,10 +32,19 @@ final class ShardChecker<S, I, R> {
 
   private record Described(long host, String text) {}
 
-  private record StateKey(long index, int release) {}
+  private record StateKey(long index, int release, int schema) {}
 
   /** The highest index that a reply has reflected. */
   long seenIndex;
+
+  /** Whether a restore may rightly have dropped some of the shard's commands. */
+  boolean isForfeited;
+
+  /** Whether a restore has dropped only entries of the library's own, such as session ticks. */
+  private boolean mayFork;
+
+  /** The checkpoints of databases that the newer release has opened. */
+  final List<FileImage> upgradedCheckpoints = new ArrayList<>();
 
   private final Deployment<R> world;
   private final long shard;
@@ -57,6 +67,12 @@ final class ShardChecker<S, I, R> {
 
   long lastEntryUpTo(long index) {
     return Objects.requireNonNullElse(log.floorKey(index), 0L);
+  }
+
+  /** Some replicas have been restored to this index, and others to a later one. */
+  void onRestoredTo(long index) {
+    mayFork = lastEntryUpTo(Long.MAX_VALUE) > index;
+    log.tailMap(index, false).clear();
   }
 
   void onEntry(Position at, long previous, byte[] entry, Applied<R> result) {
@@ -93,7 +109,7 @@ final class ShardChecker<S, I, R> {
           Property.MONOTONICITY,
           at,
           "the time goes back by " + (latestMillis - at.millis()) + " ms");
-    } else if (at.millis() > world.trueMillis() + TOLERANCE_MILLIS) {
+    } else if (at.millis() > world.trueMillis() + world.toleranceMillis()) {
       violated(
           Property.INVARIANT,
           at,
@@ -110,10 +126,9 @@ final class ShardChecker<S, I, R> {
     checkNotRefused(call);
     if (at.isTimed()
         && at.version() > world.untimedVersion
-        && at.millis() < call.startMillis - TOLERANCE_MILLIS) {
+        && at.millis() < call.startMillis - world.toleranceMillis()) {
       if (call.mayTimeLag || world.mayTimeLag) {
-        world.events.merge(
-            Excuse.PREFIX + "the time lagged with a slow clock and other faults", 1L, Long::sum);
+        world.marks().on(Excuse.TIME_LAGS);
       } else {
         violated(
             Property.INVARIANT,
@@ -126,28 +141,35 @@ final class ShardChecker<S, I, R> {
 
   void checkNotRefused(ClientCall call) {
     if (call.index != 0 && call.possibleAttempts == 0) {
-      world.verdict.violated(
-          Property.OUTCOMES,
-          "shard "
-              + shard
-              + ": every attempt of "
-              + call.key
-              + " was refused, but it ran at index "
-              + call.index);
+      world
+          .verdict()
+          .violated(
+              Property.OUTCOMES,
+              "shard "
+                  + shard
+                  + ": every attempt of "
+                  + call.key
+                  + " was refused, but it ran at index "
+                  + call.index);
     }
   }
 
   void onAcknowledged(ClientCall call, Applied<R> result) {
     Logged entry = log.get(call.index);
+    if (isForfeited) {
+      return;
+    }
     if (entry == null || call.index != result.index()) {
-      world.verdict.violated(
-          Property.OUTCOMES,
-          "shard "
-              + shard
-              + ": a client got "
-              + result
-              + ", but its command ran at index "
-              + call.index);
+      world
+          .verdict()
+          .violated(
+              Property.OUTCOMES,
+              "shard "
+                  + shard
+                  + ": a client got "
+                  + result
+                  + ", but its command ran at index "
+                  + call.index);
     } else {
       onReply(call, entry.first(), result.value(), true);
     }
@@ -182,9 +204,10 @@ final class ShardChecker<S, I, R> {
     }
   }
 
-  void onState(Position at, int release, String text, String when) {
+  void onState(Position at, int release, int schema, String text, String when) {
     Described known =
-        states.putIfAbsent(new StateKey(at.index(), release), new Described(at.host(), text));
+        states.putIfAbsent(
+            new StateKey(at.index(), release, schema), new Described(at.host(), text));
     if (known != null && !known.text().equals(text)) {
       violated(
           Property.STATE_MACHINE_SAFETY,
@@ -201,8 +224,14 @@ final class ShardChecker<S, I, R> {
   }
 
   void violated(Property property, Position at, String detail) {
-    world.verdict.violated(
-        property,
-        "shard %s on host %s at index %s: %s".formatted(shard, at.host(), at.index(), detail));
+    if (isForfeited || (mayFork && property == Property.STATE_MACHINE_SAFETY)) {
+      world.marks().on(Excuse.HISTORY_REWRITTEN);
+      return;
+    }
+    world
+        .verdict()
+        .violated(
+            property,
+            "shard %s on host %s at index %s: %s".formatted(shard, at.host(), at.index(), detail));
   }
 }

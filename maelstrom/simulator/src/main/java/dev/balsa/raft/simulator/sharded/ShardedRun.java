@@ -3,43 +3,32 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.simulator.time.Trace;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One seed: sets up the cluster, runs operations under faults, heals, and checks that all settles.
  */
 @NullMarked
-public final class ShardedRun<R> {
+public final class ShardedRun<R> implements AutoCloseable {
   private static final long SETTLE_MILLIS = 60_000;
 
   /** A leader polls its members' clocks within this time. */
   private static final long CLOCK_POLL_MILLIS = 11_000;
 
+  private static final long LAST_CALLS_MILLIS = 3_000;
   private static final long IDLE_MILLIS = 4_000;
-  private static final long MAX_OVERDUE_MILLIS = 2_000;
-
-  /** What happened; {@code violation} is null if all properties held. */
-  public record Summary(
-      @Nullable String violation,
-      long nanos,
-      long acknowledged,
-      long reads,
-      long refused,
-      long unknown,
-      long leaders,
-      long crashes,
-      SortedMap<String, Long> events,
-      List<String> timeline) {}
 
   private final Deployment<R> world;
   private final Release<?, R, ?> first;
@@ -51,100 +40,99 @@ public final class ShardedRun<R> {
   /** There is no upgrade if both releases have the same version. */
   public ShardedRun(
       SeededRandom random,
+      Set<Feature> features,
       Release<?, R, ?> first,
       Release<?, R, ?> last,
       Specification<?, ?, R> specification) {
-    this.world = new Deployment<>(random, first, specification);
+    this.world = new Deployment<>(random, features, first, last, specification);
     this.first = first;
     this.last = last;
-    this.admin = new AdminClient(world);
-    this.operator = new PlacementWorkload(world, admin);
-    this.clients = new ShardCallers<>(world);
+    this.admin = world.admin;
+    this.operator = world.operator;
+    this.clients = world.clients;
   }
 
-  public Trace trace() {
-    return world.trace;
+  public Cluster<?> cluster() {
+    return world;
   }
 
-  /** Runs the seed, with faults for this long. Call it once. */
-  public Summary run(int shards, long millis) {
-    try (world.directory) {
-      try {
-        setUp(shards);
-        if (world.verdict.violation() == null) {
-          injectFaults(millis);
-          settle();
-        }
-      } catch (RuntimeException | AssertionError e) {
-        world.verdict.violated(Property.NO_FAILURE, Verdict.describe(e));
-      } finally {
-        for (Server<R> server : world.servers) {
-          if (server.process != null) {
-            server.process.end(CrashMode.KEEP_ALL);
-          }
-        }
-      }
-    }
-    Verdict.Violation violation = world.verdict.violation();
-    return new Summary(
-        violation == null ? null : violation.toString(),
-        world.scheduler.now(),
+  public Figures figures() {
+    return new Figures(
         clients.acknowledged,
         clients.reads,
         clients.refused,
         clients.unknown,
-        world.leaders,
-        world.crashes,
-        world.events,
-        world.timeline);
+        world.groups().leaders());
+  }
+
+  /** How often each {@link ShardEvent} that the run could have has happened. */
+  public SortedMap<String, Long> events() {
+    return world.events;
+  }
+
+  /** The operator's calls, the configurations and the restarts, a line each. */
+  public String timeline() {
+    return String.join("\n", world.timeline);
+  }
+
+  @Override
+  public void close() {
+    try (world.directory) {
+      world.allMachines().forEach(server -> server.closeMachines(CrashMode.KEEP_ALL));
+    }
   }
 
   private boolean upgrades() {
     return first.version() < last.version();
   }
 
-  private void setUp(int count) {
-    for (Event event : Event.values()) {
-      if (!event.needsDatabase() && (upgrades() || !event.needsUpgrade())) {
+  /** Starts the cluster, and waits until it has so many shards. */
+  public void setUp(int count) {
+    for (ShardEvent event : ShardEvent.values()) {
+      if (upgrades() || !event.needsUpgrade()) {
         world.expect(event);
       }
     }
-    world.note("options", 0, world.options.toString());
-    world.servers.subList(0, Deployment.REPLICAS).forEach(Server::start);
+    world.note("options", 0, world.options().toString());
+    world.allMachines().subList(0, Deployment.REPLICAS).forEach(Server::start);
     operator.setUp(count);
     if (first.version() > 1) {
       admin.insist(
-          Event.RAISE, first.version(), shards -> shards.raiseVersion(first.version()), () -> {});
+          ShardEvent.RAISE,
+          first.version(),
+          shards -> shards.raiseVersion(first.version()),
+          () -> {});
     }
     await(Property.LIVENESS, this::unfinishedCalls);
   }
 
-  private void injectFaults(long millis) {
-    FaultInjector faults = new FaultInjector(world, operator::isFullyReplicated);
-    faults.start();
+  /** Starts the clients, and an operator who has this long for its work. */
+  public void begin(long millis) {
     clients.start(operator.live);
     operator.start(millis);
     if (upgrades()) {
       new RollingUpgrade<>(world, admin, first, last, millis)
-          .start(world.server(operator.leaving % Deployment.REPLICAS + 1));
+          .start(world.member(operator.leaving % Deployment.REPLICAS + 1));
     }
-    world.pass(millis);
-    faults.stop();
-    operator.stop();
-    world.pass(FaultInjector.MAX_FAULT_MILLIS);
-    clients.stop();
   }
 
-  private void settle() {
+  /** The faults have ended: checks that all settles. */
+  public void settle() {
+    if (world.isDrill) {
+      return;
+    }
+    operator.stop();
+    world.passMillis(LAST_CALLS_MILLIS);
+    clients.stop();
     Convergence convergence = new Convergence(world, operator.live, last.version());
     await(Property.LIVENESS, this::unfinishedCalls);
     await(Property.CONVERGENCE, convergence::problems);
     // The clock stays wrong. With all voters reachable, it must not matter.
-    world.pass(world.mayTimeLag ? CLOCK_POLL_MILLIS : 0);
+    world.passMillis(world.mayTimeLag ? CLOCK_POLL_MILLIS : 0);
     world.mayTimeLag = false;
     // Without commands, only the leader's timer can fire a deadline.
-    world.pass(IDLE_MILLIS);
-    convergence.checkDeadlines(world.trueMillis() - MAX_OVERDUE_MILLIS);
+    world.passMillis(IDLE_MILLIS);
+    convergence.checkDeadlines(world.trueMillis() - world.toleranceMillis());
     clients.served.clear();
     await(Property.LIVENESS, this::probeShards);
   }
@@ -170,32 +158,37 @@ public final class ShardedRun<R> {
 
   private void await(Property property, Supplier<List<String>> check) {
     long deadline = world.trueMillis() + SETTLE_MILLIS;
-    while (world.verdict.violation() == null) {
+    while (world.verdict().violation() == null) {
       List<String> problems = check.get();
       if (problems.isEmpty()) {
         return;
       }
       if (world.trueMillis() > deadline) {
         noteReplicas();
-        world.verdict.violated(
-            property,
-            "after " + SETTLE_MILLIS / 1000 + " s without faults: " + String.join("; ", problems));
+        world
+            .verdict()
+            .violated(
+                property,
+                "after "
+                    + SETTLE_MILLIS / 1000
+                    + " s without faults: "
+                    + String.join("; ", problems));
       }
-      world.pass(100);
+      world.passMillis(100);
     }
   }
 
   private void noteReplicas() {
-    for (Server<R> server : world.servers) {
-      if (server.process != null) {
-        RaftHost host = server.process.host();
+    for (Server<R> server : world.allMachines()) {
+      if (server.program() != null) {
+        RaftHost host = server.program().host();
         for (long group : new TreeSet<>(host.runningGroups())) {
           host.find(group)
               .ifPresent(
                   node ->
                       world.note(
                           "status",
-                          server.id,
+                          server.id(),
                           node.state() + " " + node.status() + " " + node.repairs()));
         }
       }

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 /** A member's monotonic clock: begins anywhere, may be fast or slow, stand still, or jump ahead. */
 public final class MemberClock implements NanoClock {
   /** 2030-01-01T00:00:00Z. */
-  private static final long FIRST_EPOCH_MILLIS = 1_893_456_000_000L;
+  public static final long FIRST_EPOCH_MILLIS = 1_893_456_000_000L;
 
   private static final int FROZEN = -1_000;
   private static final long NEVER = Long.MAX_VALUE;
@@ -23,6 +23,12 @@ public final class MemberClock implements NanoClock {
 
   /** How much it is ahead of the world's after a second, in milliseconds. */
   private int perMille;
+
+  /** How far the wall clock alone is ahead. */
+  private long wallErrorMillis;
+
+  /** All that it has gained or lost until its rate changed last. */
+  private long strayedNanos;
 
   /**
    * A clock that goes right.
@@ -46,7 +52,7 @@ public final class MemberClock implements NanoClock {
   /** Starts equal on all members, then drifts, freezes and jumps with the monotonic clock. */
   @Override
   public long epochMillis() {
-    return FIRST_EPOCH_MILLIS + (nanos() - begin) / 1_000_000;
+    return FIRST_EPOCH_MILLIS + wallErrorMillis + (nanos() - begin) / 1_000_000;
   }
 
   public long nanos() {
@@ -67,6 +73,16 @@ public final class MemberClock implements NanoClock {
     change(0, newPerMille);
   }
 
+  /** Sets the wall clock this far ahead, or behind if negative. The monotonic clock goes on. */
+  public void setWallError(long millis) {
+    wallErrorMillis = millis;
+  }
+
+  /** The sum of all that the monotonic clock has gained and all that it has lost. */
+  public long strayedNanos() {
+    return strayedNanos + (world.getAsLong() - changedAt) / 1000 * Math.abs(perMille);
+  }
+
   public void freeze() {
     change(0, FROZEN);
   }
@@ -77,6 +93,7 @@ public final class MemberClock implements NanoClock {
   }
 
   private void change(long step, int newPerMille) {
+    strayedNanos = strayedNanos() + step;
     shown = nanos() + step;
     changedAt = world.getAsLong();
     perMille = newPerMille;

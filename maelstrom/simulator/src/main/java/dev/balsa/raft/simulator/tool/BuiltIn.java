@@ -2,7 +2,9 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.Digests;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /** The services that run when no other is named. */
@@ -10,7 +12,9 @@ import org.jspecify.annotations.NullMarked;
 public enum BuiltIn {
   PLAIN("LedgerService", "Ledger"),
   SESSIONS("SessionService", "SessionLedger"),
-  DURABLE("SessionService", "DurableLedger");
+  DURABLE("SessionService", "DurableLedger"),
+  TIMED("SessionService", "TimedLedgers.InMemory"),
+  TIMED_DURABLE("SessionService", "TimedLedgers.Durable");
 
   private final String service;
   private final String machine;
@@ -33,11 +37,22 @@ public enum BuiltIn {
     };
   }
 
+  /** The service that has these features. Time and databases come with sessions. */
+  static BuiltIn with(Set<String> features) {
+    boolean isTimed = features.contains(Feature.TIME.toString());
+    if (features.contains(Feature.DATABASES.toString())) {
+      return isTimed ? TIMED_DURABLE : DURABLE;
+    }
+    return isTimed ? TIMED : features.contains(Feature.SESSIONS.toString()) ? SESSIONS : PLAIN;
+  }
+
   public Simulation<?> simulation() {
     return switch (this) {
       case PLAIN -> Simulation.of(new LedgerService(Ledger::new));
       case SESSIONS -> Simulation.of(new SessionService(SessionLedger::new));
       case DURABLE -> Simulation.of(new SessionService(DurableLedger::new));
+      case TIMED -> Simulation.of(new SessionService(TimedLedgers.InMemory::new));
+      case TIMED_DURABLE -> Simulation.of(new SessionService(TimedLedgers.Durable::new));
     };
   }
 

@@ -7,7 +7,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** A campaign in figures: one line, and one more for each reason for which seeds were excused. */
+/**
+ * A campaign in figures: one line, and one more for each limit of the library that excused seeds.
+ */
 final class Counts {
   private final SimulationReport report;
   private final double cpuSeconds;
@@ -53,13 +55,21 @@ final class Counts {
         report.crashes(),
         marksReached(),
         expectedMarks.size(),
-        faults.isEmpty() ? "none" : faults,
+        (faults.isEmpty() ? "none" : faults) + excuses(true, "; "),
         report.faultsWithoutEffect().isEmpty()
             ? ""
             : "; never took effect: " + String.join(", ", report.faultsWithoutEffect()),
-        report.excused().entrySet().stream()
-            .map(reason -> "\nexcused in " + reason.getValue() + " seeds: " + reason.getKey())
-            .collect(Collectors.joining()));
+        excuses(false, "\n"));
+  }
+
+  /**
+   * The simulator's own help stays in the line, because scripts expect the swarm to end with it.
+   */
+  private String excuses(boolean isHelp, String separator) {
+    return report.excused().entrySet().stream()
+        .filter(reason -> reason.getKey().startsWith("the simulator ") == isHelp)
+        .map(reason -> separator + "excused in " + reason.getValue() + " seeds: " + reason.getKey())
+        .collect(Collectors.joining());
   }
 
   /** For programs; names are in ASCII and need no escapes. */

@@ -64,6 +64,9 @@ final class FileStore {
     int at = 0;
     while (batches.length - at >= Integer.BYTES) {
       int length = ByteBuffer.wrap(batches).getInt(at);
+      if (length < 0) {
+        throw new IOException(directory + " is corrupt: a batch has the length " + length);
+      }
       if (length > batches.length - at - Integer.BYTES) {
         break;
       }

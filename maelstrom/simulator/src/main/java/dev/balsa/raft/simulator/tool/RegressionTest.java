@@ -9,31 +9,13 @@ import java.util.stream.Collectors;
  * The source of a JUnit test that runs one schedule of faults. A schedule outlives changes of what
  * a seed would draw.
  *
- * @param packageName where the test belongs
- * @param subject what is simulated, as {@code Simulation.of} takes it
- * @param seed from which everything else follows
- * @param members how many there are
- * @param seconds how many virtual seconds of faults
- * @param settings faults whose settings the schedule gets
+ * @param subject what is simulated
  * @param property what was broken
  */
-record RegressionTest(
-    String packageName,
-    String subject,
-    long seed,
-    int members,
-    long seconds,
-    Faults settings,
-    String property) {
-  /** The schedule with the settings of other faults. */
-  static Faults like(Faults settings, Faults schedule) {
-    Faults faults = settings.mustRecover() ? schedule : schedule.beyondRecovery();
-    faults = settings.hasRepair() ? faults.withRepair() : faults;
-    faults = faults.focusedOn(settings.focus());
-    return settings.isWithoutPreVote() ? faults.withoutPreVote() : faults;
-  }
+record RegressionTest(Subject subject, String property) {
 
   private String calls() {
+    Faults settings = subject.profile().faults();
     return (settings.mustRecover() ? "" : ".beyondRecovery()")
         + (settings.hasRepair() ? ".withRepair()" : "")
         + (settings.isWithoutPreVote() ? ".withoutPreVote()" : "")
@@ -42,6 +24,8 @@ record RegressionTest(
 
   /** A test with these faults. */
   String source(List<String> strikes) {
+    long seed = subject.seed();
+    boolean needsProfile = subject.needsProfile();
     String name = "Seed" + Long.toUnsignedString(seed) + "Test";
     String schedule =
         strikes.stream()
@@ -50,13 +34,14 @@ record RegressionTest(
     return String.join(
         "\n",
         "// SPDX-License-Identifier: Apache-2.0",
-        "package " + packageName + ";",
+        "package " + subject.packageName() + ";",
         "",
         "import static org.assertj.core.api.Assertions.assertThat;",
         "",
         "import dev.balsa.raft.simulator.Faults;",
-        "import dev.balsa.raft.simulator.SeedResult;",
-        "import dev.balsa.raft.simulator.Simulation;",
+        (needsProfile ? "import dev.balsa.raft.simulator.Profile;\n" : "")
+            + "import dev.balsa.raft.simulator.SeedResult;",
+        "import dev.balsa.raft.simulator." + subject.source().split("\\.", 2)[0] + ";",
         "import java.time.Duration;",
         "import org.junit.jupiter.api.Test;",
         "",
@@ -65,12 +50,13 @@ record RegressionTest(
         "  @Test",
         "  void keepsItsPromises() {",
         "    Faults faults =",
-        "        Faults.exactly(",
-        schedule + ")" + calls() + ";",
+        needsProfile
+            ? "        Profile.named(\"" + subject.profile().name() + "\").faults().only("
+            : "        Faults.exactly(",
+        schedule + ")" + (needsProfile ? "" : calls()) + ";",
         "    SeedResult result =",
-        "        Simulation.of(" + subject + ")",
-        "            .members(" + members + ")",
-        "            .duration(Duration.ofSeconds(" + seconds + "))",
+        "        " + subject.source(),
+        "            .duration(Duration.ofSeconds(" + subject.length().toSeconds() + "))",
         "            .faults(faults)",
         "            .run(" + seed + "L);",
         "    assertThat(result.violation()).isNull();",

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The built-in ledger as a typed state machine in memory, with sessions. */
 @NullMarked
-public final class SessionLedger extends TypedStateMachine<byte[], Long, byte[]>
+public class SessionLedger extends TypedStateMachine<byte[], Long, byte[]>
     implements SessionService.TypedLedger {
   private static final int ROW_BYTES = 3 * Long.BYTES;
 

@@ -91,14 +91,16 @@ public final class Simulate implements Callable<Integer> {
 
   @Option(
       names = "--duration",
-      description = "How many virtual seconds of faults each seed has (60; of some profiles more).")
+      description =
+          "How many virtual seconds of faults each seed has (60; of some profiles more)."
+              + " At most 300 count with shards.")
   private Long duration;
 
   @Option(
       names = "--state-machine",
       paramLabel = "CLASS",
       description =
-          "Simulate this Service, or this StateMachine alone, instead of a ledger of the"
+          "Simulate this Service or ShardedService, or this StateMachine alone, instead of a ledger of the"
               + " simulator's own.")
   private String className;
 
@@ -125,6 +127,11 @@ public final class Simulate implements Callable<Integer> {
       description =
           "After the counts, list each rare situation and in how many seeds it came about.")
   private boolean marks;
+
+  @Option(
+      names = "--pairs",
+      description = "After the counts, list for each feature the fault kinds that it never met.")
+  private boolean pairs;
 
   @Option(names = "--json", description = "Print the counts as JSON.")
   private boolean json;
@@ -217,6 +224,13 @@ public final class Simulate implements Callable<Integer> {
     if (subject != null && profiles.stream().allMatch(each -> each.faults().playsOperator())) {
       throw misuse("the operator profiles run a state machine of their own; omit --state-machine");
     }
+    boolean isSharded = subject != null && subject.isSharded();
+    if (isSharded
+        && profiles.stream()
+            .anyMatch(each -> each.faults().playsOperator() || !each.faults().focus().isEmpty())) {
+      throw misuse(
+          "a ShardedService cannot run the operator and focused profiles; use shards or mixed");
+    }
     if (duration != null && duration < 1) {
       throw misuse("--duration is at least 1");
     }
@@ -262,6 +276,9 @@ public final class Simulate implements Callable<Integer> {
   }
 
   static BuiltIn builtIn(Profile profile, long seed) {
+    if (profile.name().equals("mixed")) {
+      return BuiltIn.with(profile.faults().features(seed));
+    }
     if (profile.faults().focus().equals("durable")) {
       return BuiltIn.DURABLE;
     }
@@ -273,21 +290,14 @@ public final class Simulate implements Callable<Integer> {
         : BuiltIn.PLAIN;
   }
 
-  private Simulation<?> simulation(Profile profile, long seed, Faults faults) {
-    Simulation<?> simulation =
-        subject == null ? builtIn(profile, seed).simulation() : subject.simulation();
-    return simulation.members(profile.members()).duration(duration(profile)).faults(faults);
+  private Subject subject(long seed) {
+    return new Subject(profile(seed), seed, duration(profile(seed)), subject);
   }
 
   // ---------------------------------------------------------------- one seed
 
   private int one(long seed) throws IOException {
-    Profile profile = profile(seed);
-    Simulation<?> simulation = simulation(profile, seed, profile.faults());
-    if (trace) {
-      simulation.trace(out()::println);
-    }
-    SeedResult result = simulation.run(seed);
+    SeedResult result = subject(seed).run(profile(seed).faults(), trace ? out()::println : null);
     reportUnexpectedMarks(result.marks(), mark -> seed);
     int status = 0;
     if (result.violation() == null) {
@@ -304,9 +314,7 @@ public final class Simulate implements Callable<Integer> {
     Path file = Simulation.write(result);
     out().println("seed " + result.seed() + ": " + result.violation());
     out().println("the last events are in " + file);
-    if (minimize && profile(result.seed()).faults().playsOperator()) {
-      out().println("an operator profile has no schedule to minimize; it made " + result.strikes());
-    } else if (minimize) {
+    if (minimize) {
       out().println("the shortest schedule is in " + minimize(result));
     }
     out().println(replayHint(result.seed()));
@@ -329,7 +337,9 @@ public final class Simulate implements Callable<Integer> {
   private void reportUnexpectedMarks(Set<String> reached, Function<String, Long> seedOf) {
     PrintWriter to = json ? err() : out();
     for (String mark : reached) {
-      if (expectedMarks.contains(mark) || mark.startsWith(Marks.NO_EFFECT)) {
+      if (expectedMarks.contains(mark)
+          || mark.startsWith(Marks.NO_EFFECT)
+          || mark.startsWith(Marks.MET)) {
         continue;
       }
       String what =
@@ -363,6 +373,15 @@ public final class Simulate implements Callable<Integer> {
     }
     Counts counts = new Counts(campaign, expectedMarks);
     out().println(json ? counts.json() : counts.line());
+    if (pairs) {
+      SimulationReport report = campaign.report();
+      report.featuresThatMetNoFault().forEach(feature -> out().println(feature + " met no fault"));
+      report
+          .pairsThatNeverMet()
+          .forEach(
+              (feature, kinds) ->
+                  out().println(feature + " never met " + String.join(", ", kinds)));
+    }
     if (marks) {
       for (String mark : expectedMarks) {
         out().printf("%8d %s%n", campaign.report().marks().getOrDefault(mark, 0L), mark);
@@ -403,8 +422,7 @@ public final class Simulate implements Callable<Integer> {
   }
 
   private SeedResult run(long seed) {
-    Profile profile = profile(seed);
-    return simulation(profile, seed, profile.faults()).run(seed);
+    return subject(seed).run(profile(seed).faults(), null);
   }
 
   /** That of the whole process: what Java compiles and tidies up for the runs is spent as well. */
@@ -425,25 +443,15 @@ public final class Simulate implements Callable<Integer> {
             strikes -> {
               err().print("\rsimulate: run " + ++runs[0] + ", " + strikes.size() + " faults   ");
               err().flush();
-              Faults faults = Faults.exactly(strikes.toArray(String[]::new));
-              SeedResult result =
-                  simulation(profile, failed.seed(), RegressionTest.like(profile.faults(), faults))
-                      .run(failed.seed());
+              Faults faults = profile.faults().only(strikes.toArray(String[]::new));
+              SeedResult result = subject(failed.seed()).run(faults, null);
               return result.violation() != null && result.violation().startsWith(property + ":");
             });
     List<String> shortest = minimizer.minimize(failed.strikes());
     err().println();
     Path file =
         Simulation.directory().resolve("Seed" + Long.toUnsignedString(failed.seed()) + "Test.java");
-    RegressionTest test =
-        new RegressionTest(
-            subject == null ? "dev.balsa.raft.simulator" : subject.packageName(),
-            subject == null ? builtIn(profile, failed.seed()).source() : subject.source(),
-            failed.seed(),
-            profile.members(),
-            duration(profile).toSeconds(),
-            profile.faults(),
-            property);
+    RegressionTest test = new RegressionTest(subject(failed.seed()), property);
     Files.writeString(file, test.source(shortest));
     return file;
   }

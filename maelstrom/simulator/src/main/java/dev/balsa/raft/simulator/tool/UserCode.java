@@ -2,6 +2,8 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.Service;
+import dev.balsa.raft.simulator.ShardedService;
+import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.File;
@@ -17,8 +19,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A user's class that is to be simulated: a {@link Service}, or a {@link StateMachine} alone. It
- * has a constructor without parameters, and need not be public.
+ * A user's class that is to be simulated: a {@link Service}, a {@link ShardedService}, or a {@link
+ * StateMachine} alone. It has a constructor without parameters, and need not be public.
  */
 final class UserCode {
   private final Constructor<?> constructor;
@@ -31,20 +33,24 @@ final class UserCode {
    * Finds a class.
    *
    * @param classPath as {@code java -cp} takes it; empty for what this program itself runs from
-   * @throws IllegalArgumentException if there is no such class, or it is neither of the two
+   * @throws IllegalArgumentException if there is no such class, or it is none of these
    */
   static UserCode load(String classPath, String className) throws IOException {
     // Never closed: its classes are loaded as the simulation goes on.
     ClassLoader loader = new URLClassLoader(urls(classPath), UserCode.class.getClassLoader());
     try {
       Class<?> found = Class.forName(className, true, loader);
-      if (!Service.class.isAssignableFrom(found) && !StateMachine.class.isAssignableFrom(found)) {
+      if (!Service.class.isAssignableFrom(found)
+          && !ShardedService.class.isAssignableFrom(found)
+          && !StateMachine.class.isAssignableFrom(found)) {
         throw new IllegalArgumentException(
             className
                 + " is neither a "
                 + Service.class.getName()
                 + " nor a "
-                + StateMachine.class.getName());
+                + StateMachine.class.getName()
+                + " nor a "
+                + ShardedService.class.getName());
       }
       Constructor<?> constructor = found.getDeclaredConstructor();
       constructor.setAccessible(true);
@@ -83,13 +89,21 @@ final class UserCode {
         : Simulation.of(() -> (StateMachine<Object>) make());
   }
 
+  boolean isSharded() {
+    return ShardedService.class.isAssignableFrom(constructor.getDeclaringClass());
+  }
+
+  ShardedSimulation<?> sharded() {
+    return ShardedSimulation.of((ShardedService<?, ?, ?>) make());
+  }
+
   private boolean isService() {
     return Service.class.isAssignableFrom(constructor.getDeclaringClass());
   }
 
   /** What {@link Simulation#of} is given in a program's source. */
   String source() {
-    return isService() ? "new " + name() + "()" : name() + "::new";
+    return isService() || isSharded() ? "new " + name() + "()" : name() + "::new";
   }
 
   String packageName() {

@@ -119,4 +119,19 @@ class SimulatedNetworkTest {
     network.heal();
     assertThat(arrived).hasSize(FRAMES).isSorted();
   }
+
+  @Test
+  void aFrameWaitsForAllThatWasSentBeforeItOnALimitedLink() {
+    // Ten frames of 8 bytes per second, and one second of latency.
+    network.throttle(1, 2, 80, 1_000_000_000);
+    send(Conditions.HEALTHY);
+    while (scheduler.runNext(2_050_000_000L)) {
+      // Those that left in the first second.
+    }
+    assertThat(arrived).containsExactly(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
+
+    network.throttle(1, 2, 0, 0);
+    deliver();
+    assertThat(arrived).as("the queue is lost with the connection").hasSize(10);
+  }
 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -78,9 +79,10 @@ class FocusedProfilesTest {
   @Test
   void aMinimizedScheduleKeepsItsFocus() {
     Faults sleep = Profile.named("sleep").faults();
-    assertThat(RegressionTest.like(sleep, Faults.exactly()).focus()).isEqualTo("sleep");
+    assertThat(sleep.only().focus()).isEqualTo("sleep");
     assertThat(
-            new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, sleep, "Liveness")
+            new RegressionTest(
+                    new Subject(Profile.named("sleep"), 7, Duration.ofMinutes(1), null), "Liveness")
                 .source(List.of()))
         .contains(".focusedOn(\"sleep\");");
   }

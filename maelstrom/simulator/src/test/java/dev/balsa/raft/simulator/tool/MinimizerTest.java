@@ -3,7 +3,8 @@ package dev.balsa.raft.simulator.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -29,24 +30,26 @@ class MinimizerTest {
 
   @Test
   void faultsWithoutMercyStaySo() {
-    assertThat(
-            new RegressionTest(
-                    "dev.balsa",
-                    "Counter::new",
-                    7,
-                    3,
-                    60,
-                    Faults.none().beyondRecovery(),
-                    "Durability")
-                .source(List.of("rot 1 2 0003")))
-        .contains(").beyondRecovery();");
+    assertThat(testOf("beyond").source(List.of("rot 1 2 0003"))).contains(").beyondRecovery();");
   }
 
   @Test
   void theTestNamesEachFault() {
-    String source =
-        new RegressionTest("dev.balsa", "Counter::new", 7, 3, 60, Faults.none(), "Durability")
-            .source(List.of("crash 1 2 0003"));
+    String source = testOf("calm").source(List.of("crash 1 2 0003"));
     assertThat(source).contains("class Seed7Test").contains("\"crash 1 2 0003\");").contains("7L");
+  }
+
+  @Test
+  void aShardedOrOperatorScheduleKeepsItsProfile() {
+    assertThat(testOf("shards").source(List.of("crash 1 2 0003")))
+        .contains("ShardedSimulation.of(new ", "simulator.ShardedSimulation;")
+        .contains("Profile.named(\"shards\").faults().only(");
+    assertThat(testOf("operator").source(List.of("empty-members 1 2 0003")))
+        .contains("Profile.named(\"operator\").faults().only(", "simulator.Profile;");
+  }
+
+  private static RegressionTest testOf(String profile) {
+    return new RegressionTest(
+        new Subject(Profile.named(profile), 7, Duration.ofMinutes(1), null), "Durability");
   }
 }

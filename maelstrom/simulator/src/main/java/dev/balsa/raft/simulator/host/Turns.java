@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.simulator.cluster;
+package dev.balsa.raft.simulator.host;
 
 import dev.balsa.raft.node.Agent;
 import java.util.function.LongSupplier;

@@ -3,8 +3,7 @@ package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
-import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -14,19 +13,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
-/** A data directory, mounted or not, and what the checkers know of its history. */
+/** A volume, and what the checkers know of its history. */
 @NullMarked
-final class Volume {
+final class TrackedVolume extends Volume {
   final int number;
-  final long member;
-
-  /** The token of the cluster for which it is formatted. */
-  final String cluster;
-
-  final SimulatedFileSystem files;
-
-  /** That of the log that was opened last; 0 before the first start. */
-  long incarnation;
 
   /** The runs that this content descends from. */
   final Set<Integer> runs = new TreeSet<>();
@@ -51,35 +41,26 @@ final class Volume {
   /** When it last stopped running at its member's address; negative if it has not. */
   long stoppedAtNanos = -1;
 
-  Volume(int number, long member, String cluster, SimulatedFileSystem files) {
+  /** An empty one. */
+  TrackedVolume(int number, long member, String cluster) {
+    super(member, cluster, new SimulatedFileSystem());
     this.number = number;
-    this.member = member;
-    this.cluster = cluster;
-    this.files = files;
   }
 
-  /** What a power cut now would leave, as a snapshot of the volume does. */
-  SimulatedFileSystem image() {
-    SimulatedFileSystem image = files.copy();
-    image.crash(CrashMode.LOSE_ALL, SeededRandom.ofSeed(0));
-    return image;
-  }
-
-  Volume copy(int copyNumber) {
-    Volume copy = new Volume(copyNumber, member, cluster, image());
-    copy.incarnation = incarnation;
-    copy.runs.addAll(runs);
-    copy.foundings.putAll(foundings);
-    copy.promises.putAll(promises);
-    copy.startedAtNanos = startedAtNanos;
-    return copy;
+  TrackedVolume(int number, TrackedVolume original) {
+    super(original);
+    this.number = number;
+    runs.addAll(original.runs);
+    foundings.putAll(original.foundings);
+    promises.putAll(original.promises);
+    startedAtNanos = original.startedAtNanos;
   }
 
   /** The host must be down. */
   void corruptStateFile() {
-    for (Path file : files.files()) {
+    for (Path file : files().files()) {
       if (file.endsWith(SimulatedDisk.STATE_FILE)) {
-        files.replace(file, new byte[files.bytes(file).length]);
+        files().replace(file, new byte[files().bytes(file).length]);
         isCorrupt = true;
       }
     }
@@ -95,6 +76,6 @@ final class Volume {
 
   @Override
   public String toString() {
-    return "volume " + number + " of member " + member;
+    return "volume " + number + " of member " + member();
   }
 }

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.coverage;
+
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+
+/** The operator's calls and other events that a sharded run counts, each when it has ended. */
+@NullMarked
+public enum ShardEvent {
+  CREATE,
+  MOVE,
+  MOVE_BACK,
+  CANCEL_MOVE,
+  DELETE,
+  ADD_HOST,
+  DRAIN,
+  REMOVE_HOST,
+  SNAPSHOT_INSTALL,
+  UPGRADE,
+  ROLLBACK,
+  EARLY_RAISE,
+  RAISE,
+  OLD_BINARY;
+
+  public boolean needsUpgrade() {
+    return compareTo(UPGRADE) >= 0;
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.host;
+
+import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.simulator.disk.ObservedLogEngine;
+import dev.balsa.raft.simulator.disk.Watch;
+import dev.balsa.raft.simulator.network.SimulatedTransport;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.trace.TraceEvent;
+import dev.balsa.raft.trace.TraceSink;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of the real host on a machine's volume, from its start to its end. Its agents run when
+ * the scheduler lets them, and the Raft checkers watch each of its groups.
+ */
+@NullMarked
+public final class HostProcess implements Turns.Member {
+  /** Above the drift that a fault injects. */
+  private static final double LEASE_DRIFT = 0.12;
+
+  private final Machine machine;
+  private final Cluster<?> cluster;
+  private final ObservedLogEngine storage;
+  private final SimulatedTransport transport;
+  private final List<Turns> turns = new ArrayList<>();
+  private final Set<Runnable> onCrash = new LinkedHashSet<>();
+
+  /** The replicas whose cores have done something in the current iteration. */
+  private final List<Watch> touched = new ArrayList<>();
+
+  private @Nullable Program program;
+  private @Nullable RaftHost host;
+
+  /** Runs at the pace of the disk; null if the loop writes the log. */
+  private @Nullable Agent log;
+
+  /** While apply is slow: when the last batch has had its time. */
+  private long appliesAgainAt;
+
+  /** Opens the log. */
+  HostProcess(Machine machine, Cluster<?> cluster) throws IOException {
+    this.machine = machine;
+    this.cluster = cluster;
+    LogEngine wal =
+        machine
+            .disk()
+            .open(cluster.bootstrap(), machine::wrap, (task, nanos) -> machine.later(nanos, task));
+    this.storage = new ObservedLogEngine(machine.wrap(wal), cluster.groups(), machine.disk());
+    this.transport = new SimulatedTransport(cluster.transports(), machine);
+  }
+
+  void start(Program started) throws IOException {
+    program = started;
+    RaftHost.Builder builder =
+        RaftHost.manualBuilder(machine.clock())
+            .backgroundThreads(cluster.chance().fork("background threads").oneIn(2) ? 1 : 3)
+            .storage(storage)
+            .transport(transport)
+            .options(cluster.options())
+            .requireAllFounders(cluster.has(Feature.ALL_FOUNDERS))
+            .listener(started)
+            .trace(group -> traceOf(started, storage.beginWatch(group)));
+    started.configure(builder);
+    host = builder.build();
+    started.addGroups(host());
+    List<Agent> agents = host().agents();
+    log = agents.stream().filter(agent -> agent.name().equals("log")).findAny().orElse(null);
+    agents.forEach(agent -> turns.add(new Turns(agent, this, cluster.scheduler()::now)));
+    started.beforeStart();
+    host().start();
+  }
+
+  private TraceSink traceOf(Program running, Watch watch) {
+    return event -> {
+      if (touched.isEmpty() || !touched.get(touched.size() - 1).equals(watch)) {
+        touched.add(watch);
+      }
+      if (event instanceof TraceEvent.Applied applied
+          && machine.applyNanos() > 0
+          && machine.applyNanos() != Machine.HANGS) {
+        appliesAgainAt =
+            cluster.scheduler().now()
+                + machine.applyNanos() * (applied.index() - watch.view().applied());
+      } else if (event instanceof TraceEvent.RoleChanged now
+          && now.role() == RoleType.LEADER
+          && cluster.setsLeases()) {
+        machine.later(
+            machine.chance().between(0, cluster.timeouts(2)), () -> setLeases(watch.group()));
+      }
+      cluster.transitions().onTrace(machine, watch, event);
+      running.onTrace(watch, event);
+      watch.onTrace(event);
+    };
+  }
+
+  private void setLeases(long group) {
+    long nanos =
+        machine.chance().oneIn(6) ? 0 : machine.chance().between(1_000_000, cluster.timeouts(2));
+    host().find(group).ifPresent(node -> node.setLeaseReads(new LeaseReads(nanos, LEASE_DRIFT)));
+  }
+
+  public RaftHost host() {
+    return Objects.requireNonNull(host);
+  }
+
+  public ObservedLogEngine storage() {
+    return storage;
+  }
+
+  public SimulatedTransport transport() {
+    return transport;
+  }
+
+  /** Runs the action when this process has ended. */
+  public void onCrash(Runnable action) {
+    onCrash.add(action);
+  }
+
+  /** Takes back {@link #onCrash}. */
+  public void forget(Runnable action) {
+    onCrash.remove(action);
+  }
+
+  void onCrashed() {
+    List.copyOf(onCrash).forEach(Runnable::run);
+  }
+
+  void onClockChanged() {
+    turns.forEach(Turns::onClockChanged);
+  }
+
+  /** How many groups have been started and not stopped. */
+  int runningGroups() {
+    return host == null ? 0 : host.runningGroups().size();
+  }
+
+  @Override
+  public void later(long delayNanos, Runnable action) {
+    machine.later(delayNanos, action);
+  }
+
+  @Override
+  public long drawDelay(Agent agent) {
+    if (agent.equals(log)) {
+      return machine.disk().drawLatency();
+    }
+    return cluster.drawTurnDelay(
+        agent.name().startsWith("snapshot") || agent.name().startsWith("database"));
+  }
+
+  @Override
+  public boolean writesLog(Agent agent) {
+    return agent.equals(log) || (cluster.options().logOnLoop() && agent.name().equals("loop"));
+  }
+
+  @Override
+  public boolean isWriting() {
+    return storage.isWriting();
+  }
+
+  @Override
+  public boolean isHeldUp(Agent agent) {
+    if (machine.applyNanos() > 0 && agent.name().startsWith("apply")) {
+      return machine.applyNanos() == Machine.HANGS || cluster.scheduler().now() < appliesAgainAt;
+    }
+    // An agent that also has other work waits for the disk only in the middle of a write.
+    return machine.disk().isStalled()
+        && (agent.equals(log) || (writesLog(agent) && storage.isWriting()));
+  }
+
+  @Override
+  public long nanosUntil(long clockNanos) {
+    return machine.clock().worldNanosUntil(clockNanos);
+  }
+
+  @Override
+  public boolean afterTurn() {
+    if (machine.isCrashing()) {
+      return false;
+    }
+    Program running = Objects.requireNonNull(program);
+    for (int i = 0; i < touched.size(); i++) {
+      Watch watch = touched.get(i);
+      if (watch.view().takeChanged()) {
+        running.onChanged(watch);
+        watch.onTurn();
+      }
+    }
+    touched.clear();
+    running.afterTurn();
+    return true;
+  }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.simulator.service.FileImage;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/** A host's machine directory, and what the checkers know of the databases in it. */
+@NullMarked
+final class DatabaseVolume {
+  final Path path;
+
+  /** By shard: the index that its database has acknowledged as durable. */
+  final Map<Long, Long> flushed = new TreeMap<>();
+
+  /** By shard: the newest release that has opened its files, here or where they came from. */
+  final Map<Long, Integer> schemas = new TreeMap<>();
+
+  /** By shard: the directory of its database. */
+  final Map<Long, Path> directories = new TreeMap<>();
+
+  /** The shards whose database was lost or overwritten, and may need another host's state. */
+  final Set<Long> behind = new TreeSet<>();
+
+  DatabaseVolume(Path path) {
+    this.path = path;
+  }
+
+  void forget(long shard) {
+    flushed.remove(shard);
+    directories.remove(shard);
+    behind.remove(shard);
+    schemas.remove(shard);
+  }
+
+  void forgetAll() {
+    flushed.clear();
+    directories.clear();
+    behind.clear();
+    schemas.clear();
+  }
+
+  /** Its files now, as a snapshot of the volume has them. */
+  FileImage image() {
+    return Files.isDirectory(path) ? FileImage.of(path) : FileImage.EMPTY;
+  }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An operator's recovery from more than the fault budget allows. A drill stops the workload, lets
+ * the cluster settle, and ends the run with its own checks: a shard whose data still exists must
+ * serve it, and every other state must have an exit.
+ */
+@NullMarked
+public enum Drill {
+  RESTORED_SNAPSHOTS,
+  FORCED_RECOVERY,
+  UNMOUNTED_START,
+  DISK_UNDER_SMALL_SHARD,
+  CREATE_ON_DEAD_HOST,
+  IDLE_WITH_SLOW_CLOCK;
+
+  /** Null if another drill has ended the run. */
+  public @Nullable Runnable begin(Deployment<?> world, SeededRandom random) {
+    if (world.isDrill) {
+      return null;
+    }
+    DrillOperator operator = new DrillOperator(world, random);
+    if (operator.takeOver()) {
+      Drills drills = new Drills(world, operator, random);
+      world.note("drill", 0, toString());
+      switch (this) {
+        case RESTORED_SNAPSHOTS -> drills.restoreSnapshots();
+        case FORCED_RECOVERY -> drills.force();
+        case UNMOUNTED_START -> drills.startUnmounted();
+        case DISK_UNDER_SMALL_SHARD -> drills.replaceDiskUnderSmallShard();
+        case CREATE_ON_DEAD_HOST -> drills.createOnDeadHost();
+        case IDLE_WITH_SLOW_CLOCK -> drills.idleWithSlowClock();
+      }
+    }
+    return Fault.BY_ITSELF;
+  }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.host.HostProcess;
+import dev.balsa.raft.simulator.host.Program;
+import dev.balsa.raft.simulator.service.DatabaseFiles;
+import dev.balsa.raft.spi.DurableStateMachine;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** {@link Shards} with one release, in one process. */
+@NullMarked
+final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
+  final Deployment<R> world;
+  final Server<R> server;
+  final Release<C, R, M> release;
+
+  /** The latest machine of each shard that has run here. */
+  final Map<Long, CheckedMachine<R, M>> machines = new TreeMap<>();
+
+  /** The process dies in the next such call of a database. */
+  DatabaseFiles.@Nullable Step fatalStep;
+
+  private final Set<Long> reconfiguring = new TreeSet<>();
+  private @Nullable Shards<C, R, CheckedMachine<R, M>> shards;
+
+  ShardProgram(
+      HostProcess process, Deployment<R> world, Server<R> server, Release<C, R, M> release) {
+    super(process);
+    this.world = world;
+    this.server = server;
+    this.release = release;
+  }
+
+  long id() {
+    return server.id();
+  }
+
+  boolean isRunning() {
+    return server.runs(process());
+  }
+
+  Shards<C, R, CheckedMachine<R, M>> shards() {
+    return Objects.requireNonNull(shards);
+  }
+
+  @Override
+  protected void configure(RaftHost.Builder builder) {
+    builder.machineDirectory(server.databases.path);
+  }
+
+  @Override
+  protected void addGroups(RaftHost host) throws IOException {
+    shards =
+        Shards.<C, R, CheckedMachine<R, M>>on(host, release.codec(), this::newMachine)
+            .founders(world.bootstrap())
+            .supportedVersion(release.version())
+            .clientAddress("http://host" + id())
+            .start();
+  }
+
+  private CheckedMachine<R, M> newMachine(long shard) {
+    M machine = release.machines().apply(shard);
+    CheckedMachine<R, M> checked =
+        machine instanceof DurableStateMachine<?> database
+            ? new CheckedDatabase<>(this, shard, machine, database)
+            : new CheckedMachine<>(this, shard, machine);
+    CheckedMachine<R, M> previous = machines.put(shard, checked);
+    if (previous != null) {
+      previous.close();
+    }
+    return checked;
+  }
+
+  /**
+   * Makes a remote caller's call. A crash ends it as unknown; an undocumented failure fails the
+   * seed.
+   */
+  <T> void call(Supplier<CompletableFuture<T>> call, BiConsumer<T, @Nullable Throwable> reply) {
+    CompletableFuture<T> ended = new CompletableFuture<>();
+    Runnable abort =
+        () -> ended.completeExceptionally(new OutcomeUnknownException("the host crashed"));
+    process().onCrash(abort);
+    var unused =
+        ended.whenComplete(
+            (value, failure) -> {
+              process().forget(abort);
+              Throwable cause =
+                  failure instanceof CompletionException ? failure.getCause() : failure;
+              if (cause != null && !(cause instanceof RaftException)) {
+                world
+                    .verdict()
+                    .violated(
+                        Property.OUTCOMES,
+                        "a call on host " + id() + " failed with " + Verdict.describe(cause));
+              }
+              world.after(0, () -> reply.accept(value, cause));
+            });
+    server.runOrHold(
+        () -> {
+          var unusedToo =
+              call.get()
+                  .handle(
+                      (value, failure) ->
+                          isRunning()
+                              && (failure == null
+                                  ? ended.complete(value)
+                                  : ended.completeExceptionally(failure)));
+        });
+  }
+
+  @Override
+  protected void afterTurn() {
+    reconfiguring.removeIf(this::reportIfCommitted);
+    Set<Long> deleted = host().deletedGroups();
+    if (!deleted.equals(server.deleted)) {
+      for (long shard : new TreeSet<>(deleted)) {
+        if (!server.deleted.contains(shard)) {
+          world.note("deleted", id(), "its replica of shard " + shard);
+          server.databases.forget(shard);
+          world.placements.onReplicaDeleted(shard, id());
+        }
+      }
+      server.deleted = new TreeSet<>(deleted);
+    }
+  }
+
+  @Override
+  public void onMembership(long group, Membership membership) {
+    reconfiguring.add(group);
+  }
+
+  /** Returns whether the group's configuration is committed. */
+  private boolean reportIfCommitted(long group) {
+    Status status = host().find(group).map(RaftNode::status).orElse(null);
+    if (status == null || status.membership().id().index() > status.hardState().commit()) {
+      return false;
+    }
+    if (world.placements.onCommitted(group, status.membership())) {
+      world.note(
+          "members",
+          id(),
+          "of group " + group + ": " + PlacementChecker.describe(status.membership()));
+    }
+    return true;
+  }
+
+  @Override
+  public void onLeaderReady(long group, long term) {
+
+    reconfiguring.add(group);
+  }
+
+  @Override
+  public void onSnapshotInstalled(long group, SnapshotMetadata snapshot) {
+    world.count(ShardEvent.SNAPSHOT_INSTALL, id());
+  }
+
+  @Override
+  public void onFatal(Throwable cause) {
+    server.onFailure("stops", cause);
+  }
+
+  @Override
+  public void onGroupFailed(long group, Throwable cause) {
+    if (server.databases.behind.contains(group)) {
+      // Shards does not restart a replica that has failed after its start.
+      server.exit();
+    } else {
+      server.onFailure("stops group " + group, cause);
+    }
+  }
+}

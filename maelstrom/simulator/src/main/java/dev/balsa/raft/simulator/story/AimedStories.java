@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.story;
+
+import dev.balsa.raft.message.HostHeartbeat;
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.message.ProposeResponse;
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.simulator.cluster.MembershipPlan;
+import dev.balsa.raft.simulator.cluster.Settings;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.network.Frame;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.wal.sim.CrashMode;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Each sets up the one situation that a rule is for, and that random faults hardly ever reach. */
+@NullMarked
+public final class AimedStories {
+  private static final long MILLI = 1_000_000;
+
+  private AimedStories() {}
+
+  /**
+   * A leader appends a forwarded command, its answer is lost, and it restarts. Then it refuses a
+   * copy of that command, which must not be taken for a refusal of the original.
+   */
+  public static final class ForwardedTwice extends Story {
+    private @Nullable Frame forwarded;
+
+    public ForwardedTwice(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      repairLater(() -> world.network().filter(null));
+      arm();
+      return true;
+    }
+
+    private void arm() {
+      forwarded = null;
+      world.network().filter(this::passes);
+    }
+
+    private boolean passes(Message message, Frame frame) {
+      if (message instanceof Propose && forwarded == null) {
+        forwarded = frame;
+      } else if (message instanceof ProposeResponse && forwarded != null) {
+        Frame copy = forwarded;
+        world.network().filter(null);
+        after(chance.between(1, MILLI), () -> restart(world.member(message.from()), copy));
+        after(timeouts(5), this::arm);
+        return false;
+      }
+      return true;
+    }
+
+    private void restart(SimulatedMember<?> leader, Frame copy) {
+      leader.crash(CrashMode.KEEP_ALL);
+      leader.start();
+      for (long millis = 2; millis <= 64; millis *= 2) {
+        world.network().deliverAfter(millis * MILLI, copy);
+      }
+    }
+  }
+
+  /** An isolated follower's reads are retried, and each must still end by its own deadline. */
+  public static final class RetriedReads extends Story {
+    public RetriedReads(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null) {
+        return false;
+      }
+      SimulatedMember<?> follower = anyFollower(leader);
+      repairLater(NetworkFaults.isolate(world, follower));
+      for (int i = 0; i < 16; i++) {
+        after(chance.between(0, timeouts(3)), () -> follower.run(() -> read(follower)));
+      }
+      return true;
+    }
+
+    private void read(SimulatedMember<?> member) {
+      CompletableFuture<Long> read = member.node().readIndex();
+      after(
+          world.options().requestTimeout().toNanos() + 4 * Settings.TICK_NANOS,
+          () -> require(read.isDone(), "a read at m" + member.id() + " outlasts requestTimeout"));
+    }
+  }
+
+  /**
+   * A learner misses entries, and returns when the group sleeps. It does not campaign, so only the
+   * leader's host can wake the group for it.
+   */
+  public static final class ReturningLearner extends Story {
+    public ReturningLearner(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null || !world.options().preVote() || !world.options().checkQuorum()) {
+        return false;
+      }
+      IdSet learners = leader.view().membership().learners();
+      if (learners.isEmpty()) {
+        MembershipPlan plan = new MembershipPlan(leader.view().membership());
+        plan.demote(anyFollower(leader).id());
+        return carryOut(plan);
+      }
+      SimulatedMember<?> learner = world.member(learners.at(0));
+      world.setQuiet(true);
+      repairLater(() -> world.setQuiet(false));
+      // The group sleeps by then.
+      after(timeouts(6), () -> cutOff(leader, learner));
+      return true;
+    }
+
+    private void cutOff(SimulatedMember<?> leader, SimulatedMember<?> learner) {
+      Runnable unmute = NetworkFaults.mute(world, learner);
+      // It still gets the hosts' heartbeats, and so has no reason to wake.
+      world
+          .network()
+          .filter(
+              (message, frame) -> message.to() != learner.id() || message instanceof HostHeartbeat);
+      Runnable mend =
+          () -> {
+            unmute.run();
+            world.network().filter(null);
+          };
+      repairLater(mend);
+      for (int i = 0; i < 4; i++) {
+        world.clients().get(0).callBesides(leader.id());
+      }
+      after(
+          timeouts(8),
+          () -> {
+            mend.run();
+
+            long goal = leader.view().commit();
+            requireWithin(
+                10,
+                () -> learner.view().commit() >= goal,
+                "learner m" + learner.id() + " is back, and has not caught up",
+                () -> {});
+          });
+    }
+  }
+
+  /** The leader takes a newer snapshot while a follower's fetch of the older one stalls. */
+  public static final class OvertakenSnapshot extends Story {
+    public OvertakenSnapshot(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null) {
+        return false;
+      }
+      SimulatedMember<?> follower = anyFollower(leader);
+      world.network().setSilent(leader.id(), true);
+      repairLater(() -> world.network().setSilent(leader.id(), false));
+      follower.run(
+          () -> {
+            var unused = follower.node().restoreFromLeader();
+          });
+      takeSnapshots(leader);
+      return true;
+    }
+
+    private void takeSnapshots(SimulatedMember<?> leader) {
+      world.clients().get(0).callBesides(leader.id());
+      leader.run(
+          () -> {
+            var unused = leader.node().takeSnapshot();
+          });
+      after(timeouts(1), () -> takeSnapshots(leader));
+    }
+  }
+}

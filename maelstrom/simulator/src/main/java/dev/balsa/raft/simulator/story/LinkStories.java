@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.story;
+
+import dev.balsa.raft.simulator.check.Operations;
+import dev.balsa.raft.simulator.cluster.Settings;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.host.Machine;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import org.jspecify.annotations.NullMarked;
+
+/** Slow links and slow members, with the bounds that a group should keep under them. */
+@NullMarked
+public final class LinkStories {
+  private static final long STEP_NANOS = 20_000_000;
+
+  private LinkStories() {}
+
+  /** The leader's apply hangs. It serves nobody, so another member should lead. */
+  public static final class HungLeader extends Story {
+    public HungLeader(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null || world.options().applyOnLoop()) {
+        return false;
+      }
+      leader.slowApply(Machine.HANGS);
+      repairLater(() -> leader.slowApply(0));
+      requireSuccessor(leader, SOMEDAY, next -> {});
+      return true;
+    }
+  }
+
+  /** A story that adds calls of its own to those of the clients. */
+  private abstract static class Loaded extends Story {
+    Loaded(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    /** Makes so many calls at the member in each of so many steps. */
+    final void load(SimulatedMember<?> member, long calls, long steps, Runnable then) {
+      if (steps == 0) {
+        then.run();
+        return;
+      }
+      for (long i = 0; i < calls; i++) {
+        world.clients().get(0).callBesides(member.id());
+      }
+      after(STEP_NANOS, () -> load(member, calls, steps - 1, then));
+    }
+
+    /** Isolates the follower while about a thousand commands commit. */
+    final void leaveBehind(SimulatedMember<?> leader, SimulatedMember<?> follower, Runnable then) {
+      follower.pause();
+      Runnable mend = NetworkFaults.isolate(world, follower);
+      repairLater(mend);
+      repairLater(follower::resume);
+      load(
+          leader,
+          16,
+          100,
+          () -> {
+            mend.run();
+            world.network().reset(leader.id(), follower.id());
+            follower.resume();
+            then.run();
+          });
+    }
+  }
+
+  /** The leader falls silent while a follower fetches its snapshot. The others should go on. */
+  public static final class SilentSender extends Loaded {
+    public SilentSender(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null) {
+        return false;
+      }
+      SimulatedMember<?> follower = anyFollower(leader);
+      leaveBehind(leader, follower, () -> awaitFetch(follower));
+      return true;
+    }
+
+    private void awaitFetch(SimulatedMember<?> follower) {
+      SimulatedMember<?> leader = world.leader();
+      if (leader != null && leader.snapshotsBeingSent() > 0) {
+        repairLater(NetworkFaults.silence(world, leader));
+        long committed = leader.view().lastIndex();
+        requireWithin(
+            SOMEDAY,
+            () -> world.checkers().committed().highestCommit() > committed,
+            "m" + follower.id() + " waits for a silent sender's snapshot, and nothing commits",
+            () -> {});
+      } else if (leader == null || follower.view().commit() < leader.view().firstIndex()) {
+        after(Settings.TICK_NANOS / 50, () -> awaitFetch(follower));
+      }
+    }
+  }
+
+  /**
+   * The follower that the quorum needs catches up over a slow link. That should cost no election.
+   */
+  public static final class SlowCatchUp extends Loaded {
+    private static final int MAX_ELECTIONS = 2;
+
+    public SlowCatchUp(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null || !world.options().preVote()) {
+        return false;
+      }
+      SimulatedMember<?> follower = anyFollower(leader);
+      leaveBehind(leader, follower, () -> catchUp(leader, follower));
+      return true;
+    }
+
+    private void catchUp(SimulatedMember<?> leader, SimulatedMember<?> follower) {
+      world.setQuiet(true);
+      repairLater(() -> world.setQuiet(false));
+      // Heartbeats take at most a quarter of that.
+      repairLater(NetworkFaults.throttle(world, follower, chance.between(12 << 10, 24 << 10), 0));
+      for (SimulatedMember<?> other : world.members()) {
+        if (!other.equals(leader) && !other.equals(follower)) {
+          repairLater(NetworkFaults.isolate(world, other));
+        }
+      }
+      long term = leader.view().term();
+      long goal = leader.view().commit();
+      requireWithin(
+          SOMEDAY,
+          () -> follower.view().commit() >= goal,
+          "m" + follower.id() + " has not caught up over a slow link",
+          () ->
+              require(
+                  leader.view().term() - term <= MAX_ELECTIONS,
+                  "catching up over a slow link cost "
+                      + (leader.view().term() - term)
+                      + " elections"));
+    }
+  }
+
+  /** More commands arrive than the leader's links carry. The excess should be refused. */
+  public static final class Overload extends Loaded {
+    public Overload(World<?> world, SeededRandom chance) {
+      super(world, chance);
+    }
+
+    @Override
+    boolean tell() {
+      SimulatedMember<?> leader = settledLeader();
+      if (leader == null) {
+        return false;
+      }
+      repairLater(NetworkFaults.throttle(world, leader, chance.between(12 << 10, 24 << 10), 0));
+      Operations operations = world.checkers().operations();
+      long acknowledgedBefore = operations.acknowledged();
+      long unknownBefore = operations.unknown();
+      load(
+          leader,
+          24,
+          250,
+          () -> {
+            long acknowledged = operations.acknowledged() - acknowledgedBefore;
+            long unknown = operations.unknown() - unknownBefore;
+            require(
+                unknown <= acknowledged,
+                "under overload "
+                    + unknown
+                    + " commands end unknown, and only "
+                    + acknowledged
+                    + " succeed");
+          });
+      return true;
+    }
+  }
+}

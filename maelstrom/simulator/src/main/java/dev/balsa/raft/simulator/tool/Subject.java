@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.ShardedSimulation;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.host.Feature;
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The service that one seed of {@code simulate} runs: the user's, or a built-in one. */
+@NullMarked
+record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode user) {
+  /** What a {@link ShardedSimulation} accepts; the other profiles of {@code all} may run longer. */
+  private static final Duration LONGEST_SHARDED = Duration.ofMinutes(5);
+
+  private Duration shardedDuration() {
+    return duration.compareTo(LONGEST_SHARDED) > 0 ? LONGEST_SHARDED : duration;
+  }
+
+  /** For how long it has faults. */
+  Duration length() {
+    return isSharded() ? shardedDuration() : duration;
+  }
+
+  private boolean draws(Feature feature) {
+    return profile.faults().features(seed).contains(feature.toString());
+  }
+
+  private boolean isSharded() {
+    return user == null ? draws(Feature.SHARDS) : user.isSharded();
+  }
+
+  private TallyService tallies() {
+    return new TallyService(draws(Feature.TIME), draws(Feature.DATABASES));
+  }
+
+  /** Runs the seed with these faults; {@code lines} receives each event. */
+  SeedResult run(Faults faults, @Nullable Consumer<String> lines) {
+    if (isSharded()) {
+      ShardedSimulation<?> sharded =
+          user == null ? ShardedSimulation.of(tallies()) : user.sharded();
+      sharded.duration(shardedDuration()).faults(faults);
+      return (lines == null ? sharded : sharded.trace(lines)).run(seed);
+    }
+    Simulation<?> simulation =
+        user == null ? Simulate.builtIn(profile, seed).simulation() : user.simulation();
+    return simulation
+        .members(profile.members())
+        .duration(duration)
+        .faults(faults)
+        .trace(lines)
+        .run(seed);
+  }
+
+  String packageName() {
+    return user == null ? Simulation.class.getPackageName() : user.packageName();
+  }
+
+  /** The simulation as source code, without its duration and faults. */
+  String source() {
+    if (!isSharded()) {
+      String service = user == null ? Simulate.builtIn(profile, seed).source() : user.source();
+      return "Simulation.of(" + service + ")\n            .members(" + profile.members() + ")";
+    }
+    String service =
+        user == null
+            ? "new %s(%s, %s)"
+                .formatted(TallyService.class.getName(), tallies().isTimed(), tallies().isDurable())
+            : user.source();
+    return "ShardedSimulation.of(" + service + ")";
+  }
+
+  /** Whether the settings of {@link Faults#exactly} cannot describe this seed. */
+  boolean needsProfile() {
+    return profile.faults().playsOperator()
+        || !profile
+            .faults()
+            .features(seed)
+            .equals(profile.faults().hasRepair() ? Set.of("repair") : Set.of());
+  }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Timed;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.ShardedService;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The built-in sharded service: a {@link Tally} in each shard.
+ *
+ * @param isTimed whether it has the replicated time; without it no lease ends
+ * @param isDurable whether it has a database
+ */
+@NullMarked
+public record TallyService(boolean isTimed, boolean isDurable)
+    implements ShardedService<Long, Long, TypedMachine<Long, Long>> {
+  /** A state machine's access to its state. */
+  private interface Holder {
+    Tally tally();
+
+    void set(Tally next);
+
+    default long run(long command) {
+      Instant now = this instanceof Timed timed ? timed.now() : Instant.EPOCH;
+      Model.Step<Tally, Long> step = tally().run(command, now);
+      set(step.state());
+      return step.output();
+    }
+  }
+
+  private interface TimedHolder extends Holder, Timed {
+    @Override
+    default Optional<Instant> nextDeadline() {
+      return tally().nextDeadline();
+    }
+
+    @Override
+    default void onTime(Instant now) {
+      set(tally().expire(now));
+    }
+  }
+
+  private static class InMemory extends TypedStateMachine<Long, Long, byte[]> implements Holder {
+    private Tally tally = Tally.EMPTY;
+
+    InMemory() {
+      super(Codec.LONG, Codec.LONG, Codec.BYTES);
+    }
+
+    @Override
+    public Tally tally() {
+      return tally;
+    }
+
+    @Override
+    public void set(Tally next) {
+      tally = next;
+    }
+
+    @Override
+    protected Long apply(Long command, long index) {
+      return run(command);
+    }
+
+    @Override
+    protected byte[] state() {
+      return tally.encode();
+    }
+
+    @Override
+    protected void restoreState(byte[] state) {
+      tally = Tally.decode(state);
+    }
+  }
+
+  private static class Stored extends StoredMachine<Long> implements Holder {
+    private static final String ROW = "tally";
+
+    Stored() {
+      super(Codec.LONG);
+    }
+
+    @Override
+    public Tally tally() {
+      return Tally.decode(pending.getOrDefault(ROW, store().get(ROW)));
+    }
+
+    @Override
+    public void set(Tally next) {
+      pending.put(ROW, next.encode());
+    }
+
+    @Override
+    protected Long apply(Long command, long index) {
+      return run(command);
+    }
+  }
+
+  private static final class TimedInMemory extends InMemory implements TimedHolder {}
+
+  private static final class TimedStored extends Stored implements TimedHolder {}
+
+  @Override
+  public Codec<Long> commands() {
+    return Codec.LONG;
+  }
+
+  @Override
+  public TypedMachine<Long, Long> machine(long shard) {
+    if (isDurable) {
+      return isTimed ? new TimedStored() : new Stored();
+    }
+    return isTimed ? new TimedInMemory() : new InMemory();
+  }
+
+  @Override
+  public Long command(Chance chance, long shard) {
+    return switch (chance.below(3)) {
+      case 0 -> Tally.READ;
+      case 1 -> chance.between(1, 9);
+      default -> Tally.acquire(chance.below(Tally.LEASES), chance.between(1, 2_000));
+    };
+  }
+
+  @Override
+  public Optional<Function<TypedMachine<Long, Long>, Long>> query(Long command) {
+    return command == Tally.READ
+        ? Optional.of(machine -> ((Holder) machine).tally().total())
+        : Optional.empty();
+  }
+
+  @Override
+  public Model<?, Input<Long>, Long> model() {
+    return Model.of(
+        Tally.EMPTY, (tally, input) -> tally.expire(input.now()).run(input.command(), input.now()));
+  }
+
+  @Override
+  public String describeState(TypedMachine<Long, Long> machine) {
+    return ((Holder) machine).tally().toString();
+  }
+}

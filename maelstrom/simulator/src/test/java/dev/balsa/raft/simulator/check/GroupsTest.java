@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.HardState;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.disk.Watch;
+import dev.balsa.raft.trace.TraceEvent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class GroupsTest {
+  private static final Membership VOTERS =
+      Members.of(Map.of(1L, "a:1", 2L, "b:1", 3L, "c:1")).membership();
+
+  private final List<String> violations = new ArrayList<>();
+  private final Groups groups =
+      new Groups(
+          NodeOptions.DEFAULTS,
+          (group, foundings, property, detail) -> violations.add(group + " " + property));
+
+  private record Disk(long member, Map<Long, Observed> logs) implements Watch.Storage {
+    @Override
+    public boolean mayHaveLostCompaction() {
+      return false;
+    }
+
+    @Override
+    public Entry read(long group, long index) {
+      throw new AssertionError("the log is empty");
+    }
+  }
+
+  /** A replica that leads term 1 of this founding, from a snapshot. */
+  private void lead(long group, long member, long founding) {
+    Membership membership = VOTERS.withFounding(new Founding(founding, 1)).at(new EntryId(1, 1));
+    Watch watch = new Watch(group, groups, new Disk(member, new TreeMap<>()));
+    watch.onTrace(
+        new TraceEvent.Started(
+            new MemberId(member, member),
+            new HardState(1, member, 1),
+            1,
+            new SnapshotMetadata(new EntryId(1, 1), membership),
+            2,
+            1,
+            List.of(),
+            membership));
+    watch.onTrace(new TraceEvent.RoleChanged(1, member, RoleType.LEADER, member));
+    watch.onTurn();
+  }
+
+  @Test
+  void twoLeadersOfTheCatalogInOneTermAreAViolation() {
+    lead(Shards.CATALOG_GROUP, 1, 7);
+    lead(Shards.CATALOG_GROUP, 2, 7);
+    assertThat(violations).containsExactly(Shards.CATALOG_GROUP + " Election Safety");
+  }
+
+  @Test
+  void eachGroupAndEachFoundingHasItsOwnTerms() {
+    groups.allowSecondFoundings();
+    lead(5, 1, 7);
+    lead(6, 2, 7);
+    lead(5, 3, 8);
+    assertThat(violations).isEmpty();
+    assertThat(groups.leaders()).isEqualTo(3);
+  }
+
+  @Test
+  void aSecondFoundingIsAViolationIfNoLogWasLost() {
+    lead(5, 1, 7);
+    lead(5, 2, 8);
+    assertThat(violations).containsExactly("5 Founding");
+  }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.host.Feature;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class MixedProfilesTest {
+  private static final Duration SHORT = Duration.ofSeconds(10);
+
+  private static SeedResult run(String name, long seed) {
+    Profile profile = Profile.named(name);
+    SeedResult result = new Subject(profile, seed, SHORT, null).run(profile.faults(), null);
+    assertThat(result.violation()).as("%s, seed %s", name, seed).isNull();
+    return result;
+  }
+
+  @Test
+  void anyTwoFeaturesAreDrawnWithAndWithoutEachOther() {
+    List<SortedSet<String>> seeds =
+        LongStream.range(0, 200).mapToObj(Profile.named("mixed").faults()::features).toList();
+    for (Feature one : Feature.values()) {
+      for (Feature other : Feature.values()) {
+        assertThat(seeds)
+            .anyMatch(on -> on.contains(one.toString()) && on.contains(other.toString()));
+        boolean isImplied = one == other || (one == Feature.PRESET && other == Feature.REPAIR);
+        assertThat(
+                seeds.stream()
+                    .anyMatch(on -> on.contains(one.toString()) && !on.contains(other.toString())))
+            .as("%s without %s", one, other)
+            .isEqualTo(!isImplied);
+      }
+    }
+  }
+
+  @Test
+  void everyFeatureMeetsFaultsWithinAFewSeeds() {
+    SimulationReport report = SimulationReport.NONE;
+    for (long seed = 1; seed <= 10; seed++) {
+      report = report.plus(run("mixed", seed));
+    }
+    assertThat(report.featuresThatMetNoFault()).isEmpty();
+    assertThat(report.toString()).contains("pairs of a feature and a fault never met");
+  }
+
+  @Test
+  void theReportNamesThePairsThatNeverMet() {
+    Simulation<?> simulation = BuiltIn.PLAIN.simulation().duration(Duration.ofSeconds(2));
+    String crash = "crash 1000000000 1 0001";
+    SimulationReport report =
+        SimulationReport.NONE
+            .plus(simulation.faults(Faults.exactly(crash).withRepair()).run(1))
+            .plus(simulation.faults(Faults.exactly("graceful-close 1000000000 1 0001")).run(1));
+
+    assertThat(report.pairsThatNeverMet()).isEqualTo(Map.of("repair", List.of("graceful-close")));
+    assertThat(report.featuresThatMetNoFault())
+        .contains("leases", "shards")
+        .doesNotContain("repair");
+  }
+
+  @Test
+  void aScheduleReplaysFromItsTextWithEveryWorkload() {
+    for (String name : List.of("shards", "operator", "mixed")) {
+      SeedResult drawn = run(name, 2);
+      Profile profile = Profile.named(name);
+      Faults written = profile.faults().only(drawn.strikes().toArray(String[]::new));
+      assertThat(new Subject(profile, 2, SHORT, null).run(written, null).traceHash())
+          .as(name)
+          .isEqualTo(drawn.traceHash());
+    }
+  }
+
+  @Test
+  void theAimedScenariosTakeEffectAndPass() {
+    for (String name :
+        List.of("forwarded-twice", "retried-reads", "returning-learner", "overtaken-snapshot")) {
+      assertThat(run(name, 2).faults()).containsKey(name);
+    }
+    assertThat(run("transitions", 1).marks()).contains("a fault hits a transition");
+  }
+}
