@@ -10,8 +10,8 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
@@ -40,7 +40,7 @@ final class CommandReplay<R> implements StateMachine.Batch<R> {
   /** Applies the commands, except for those that an operator has skipped. */
   static <R> void apply(StateMachine<R> machine, Commands commands) throws IOException {
     EntrySkipper skipper = machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
-    Map<Long, SkipId> skipped = new HashMap<>();
+    Map<Long, SkipId> skipped = new TreeMap<>();
     if (skipper != null) {
       // A decision lies behind its entry.
       commands.forEach(
