@@ -43,6 +43,11 @@ class ShardedSimulationTest {
             "raise",
             "old-binary",
             "snapshot-install");
+    assertThat(report.faults().get("kill"))
+        .isPositive()
+        .isEqualTo(
+            report.faults().getOrDefault("crash", 0L)
+                + report.faults().getOrDefault("leader-crash", 0L));
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.nemesis.Strike;
 import dev.balsa.raft.simulator.service.Judgement;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -104,12 +105,37 @@ public record SeedResult(
         world.trace().last(violation == null ? 0 : KEPT_LINES));
   }
 
+  /** Programs look the faults of a sharded run up by these names too. */
+  private static final Map<String, List<FaultKind>> SHARDED_NAMES =
+      Map.of(
+          "kill", List.of(FaultKind.CRASH, FaultKind.LEADER_CRASH),
+          "power-loss", List.of(FaultKind.CRASH_AT_IO),
+          "cluster-power-loss", List.of(FaultKind.POWER_CUT, FaultKind.TORN_POWER_CUT),
+          "partition", List.of(FaultKind.ISOLATION, FaultKind.HALVES),
+          "message-loss", List.of(FaultKind.LOSS),
+          "message-delay", List.of(FaultKind.DELAY),
+          "pause", List.of(FaultKind.PAUSE),
+          "empty-disk", List.of(FaultKind.EMPTY_DISK),
+          "database-crash", List.of(FaultKind.CRASH_IN_APPLY, FaultKind.CRASH_IN_MAINTENANCE));
+
   /** With the events that a sharded run counts, and its timeline before the last events. */
   SeedResult with(SortedMap<String, Long> counts, String timeline) {
     SortedMap<String, Long> all = new TreeMap<>(faults);
     all.putAll(counts);
     SortedSet<String> reached = new TreeSet<>(marks);
     counts.forEach((kind, count) -> reached.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
+    SHARDED_NAMES.forEach(
+        (name, kinds) -> {
+          long count =
+              kinds.stream()
+                  .filter(kind -> !marks.contains(Marks.NO_EFFECT + kind))
+                  .mapToLong(kind -> faults.getOrDefault(kind.toString(), 0L))
+                  .sum();
+          all.put(name, count);
+          if (count > 0) {
+            reached.add(name);
+          }
+        });
     return new SeedResult(
         seed,
         violation,

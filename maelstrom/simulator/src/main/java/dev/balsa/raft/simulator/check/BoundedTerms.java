@@ -79,7 +79,7 @@ public final class BoundedTerms implements Checker {
   }
 
   /** A replica that these checkers have not watched is in this term. */
-  void onTerm(long term) {
+  public void onTerm(long term) {
     highest = Math.max(highest, term);
   }
 }

@@ -29,7 +29,7 @@ public final class Verdict {
   }
 
   /** One that also passes its first violation on. */
-  Verdict(BiConsumer<Property, String> sink) {
+  public Verdict(BiConsumer<Property, String> sink) {
     this.sink = sink;
   }
 

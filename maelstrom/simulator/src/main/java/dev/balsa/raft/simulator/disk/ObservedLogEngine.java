@@ -9,7 +9,6 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.Durability;
-import dev.balsa.raft.simulator.check.Groups;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.spi.DirectoryState;

@@ -9,7 +9,6 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.simulator.check.Checkers;
-import dev.balsa.raft.simulator.check.Groups;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Observed;

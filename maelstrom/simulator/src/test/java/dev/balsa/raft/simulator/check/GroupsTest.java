@@ -14,6 +14,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.disk.Groups;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.simulator.check;
+package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.check.Checkers;
+import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
