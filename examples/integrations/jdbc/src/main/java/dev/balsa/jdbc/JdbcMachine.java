@@ -87,8 +87,9 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
    *     accepts, also in an Optional. An Instant or Duration is stored as milliseconds, an enum or
    *     UUID as text
    * @return the number of rows that it changed
-   * @throws RejectedException for a value that the database cannot hold, and in strict mode for a
-   *     violated constraint or refused SQL. The command is rejected even if this is caught
+   * @throws dev.balsa.raft.service.RejectedException for a value that the database cannot hold, and
+   *     in strict mode for a violated constraint or refused SQL. The command is rejected even if
+   *     this is caught
    * @throws IllegalArgumentException for DDL, transaction control, or parameters that do not fit,
    *     where the command cannot be rejected
    * @throws IllegalStateException if the statement fails otherwise. That stops the group even if it
