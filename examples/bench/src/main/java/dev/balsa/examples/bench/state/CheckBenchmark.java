@@ -128,7 +128,9 @@ public final class CheckBenchmark {
               .propose(new RandomRows(ThreadLocalRandom.current().nextLong(keys), 1))
               .whenComplete(
                   (result, cause) -> {
-                    failure.compareAndSet(null, cause);
+                    if (cause != null) {
+                      failure.set(cause);
+                    }
                     longest.accumulateAndGet(System.nanoTime() - sent, Math::max);
                     idle.release();
                   });
