@@ -113,7 +113,8 @@ class SimulatedLedgerTest {
             return new LosesSessions();
           }
         };
-    assertThat(failureOf(swarm(buggy).seeds(MAX_SEEDS))).contains("session row");
+    assertThat(failureOf(swarm(buggy).seeds(MAX_SEEDS)))
+        .contains("failed in install", "session table is inconsistent: it has no rows");
   }
 
   @Test

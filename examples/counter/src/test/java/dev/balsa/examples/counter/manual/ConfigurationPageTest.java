@@ -43,6 +43,7 @@ class ConfigurationPageTest {
   private static final Map<String, List<String>> FIELDS =
       Map.of(
           "withDiskBound", List.of("diskFactor", "diskSegments"),
+          "preset", List.of(),
           "keepAlive", List.of("pingInterval", "idleTimeout"),
           "reconnect", List.of("reconnectMin", "reconnectMax"));
 
