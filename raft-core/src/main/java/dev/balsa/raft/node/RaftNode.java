@@ -611,10 +611,6 @@ public final class RaftNode<R> implements AutoCloseable {
       return future;
     }
     loop.requests().add(request);
-    if (context.state.terminated) {
-      // Nobody takes it any more; or the loop has just done so, and this finds nothing.
-      loop.requests().refuseAll(Runnable::run);
-    }
     return future;
   }
 

@@ -14,6 +14,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.wal.segment.DurableEnd;
 import dev.balsa.raft.wal.segment.Segment;
+import dev.balsa.raft.wal.segment.Spares;
 import dev.balsa.raft.wal.sim.IoObserver;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
@@ -158,5 +159,34 @@ class WalRaceTest {
     preemption.resume();
 
     assertThat(events).containsExactly("running", "clean stop", "closed");
+  }
+
+  @Test
+  void anEntryIsNotReadBeforeItsFsyncHasReturned() throws Exception {
+    try (Wal wal = open(config.withSegmentBytes(64 << 10), 1)) {
+      preemptAt(IoObserver.Operation.FORCE);
+      preemption.runToPoint(() -> append(wal, entry(1, 2)));
+
+      assertThat(read(wal, 2)).isEmpty();
+      preemption.resume();
+
+      assertThat(read(wal, 2)).containsExactly(entry(1, 2));
+    }
+  }
+
+  @Test
+  void aSpareThatIsBeingFilledWithZerosIsNotUsed() throws Exception {
+    Queue<Runnable> background = new ConcurrentLinkedQueue<>();
+    disk.createDirectories(config.directory());
+    Spares spares = new Spares(config.withSpareExecutor(background::add));
+    spares.request();
+    preemptAt(IoObserver.Operation.FORCE);
+    preemption.runToPoint(background.remove()::run);
+
+    assertThat(spares.readyBytes()).isZero();
+    assertThat(spares.lend(true)).isFalse();
+    preemption.resume();
+
+    assertThat(spares.readyBytes()).isEqualTo(2L * config.segmentBytes());
   }
 }

@@ -3,6 +3,7 @@ package dev.balsa.raft.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
@@ -13,7 +14,12 @@ import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.wire.Handshakes;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.spi.Transport.RefusedHandshake;
+import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +34,7 @@ class TransportRaceTest {
   private static final MemberId TWO = new MemberId(2, 20);
 
   private final RecordingListener listener = new RecordingListener();
+  private final Preemption preemption = new Preemption();
 
   /** Has enough event loops for each connection to get its own. */
   private static NettyTransport start(MemberId self, Transport.Listener listener)
@@ -113,6 +120,60 @@ class TransportRaceTest {
         sender.send(5, heartbeat(round + 1));
         sender.flush();
       }
+    }
+  }
+
+  @Test
+  void aCallThatIsReportedAsNotSentIsNotSentByAnotherThread() throws Exception {
+    EmbeddedChannel channel = new EmbeddedChannel();
+    List<String> outcomes = new CopyOnWriteArrayList<>();
+    var outcome =
+        (PeerCall.Outcome)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {PeerCall.Outcome.class},
+                (proxy, method, arguments) -> {
+                  outcomes.add(method.getName());
+                  preemption.point();
+                  return null;
+                });
+    Wiring wiring =
+        new Wiring(null, null, listener, channel.eventLoop(), null, null, null, null, null, null);
+    OutgoingCall call = new OutgoingCall(wiring, TWO.id(), new byte[1], outcome);
+    preemption.runToPoint(() -> call.onFailed(new IOException("closed")));
+
+    call.onAccepted(channel);
+    call.onFailed(new IOException("reset"));
+    preemption.resume();
+
+    assertThat(channel.outboundMessages()).isEmpty();
+    assertThat(outcomes).containsExactly("onNotSent");
+  }
+
+  @Test
+  void noMessageIsDeliveredWhileTheHostRecordsItsHandshake() throws Exception {
+    CountDownLatch recording = new CountDownLatch(1);
+    Semaphore resumed = new Semaphore(0);
+    Transport.Listener preempted =
+        new ForwardingListener(listener) {
+          @Override
+          public RefusedHandshake onHandshake(Transport.Handshake handshake) {
+            recording.countDown();
+            resumed.acquireUninterruptibly();
+            return super.onHandshake(handshake);
+          }
+        };
+    try (NettyTransport receiver = start(ONE, preempted);
+        RawPeer peer = RawPeer.dial(receiver.boundAddress())) {
+      try {
+        peer.hello(hello());
+        recording.await();
+        peer.message(5, heartbeat(1));
+        assertThat(listener.messages.poll(300, TimeUnit.MILLISECONDS)).isNull();
+      } finally {
+        resumed.release();
+      }
+      assertThat(RecordingListener.await(listener.messages).message()).isEqualTo(heartbeat(1));
     }
   }
 }

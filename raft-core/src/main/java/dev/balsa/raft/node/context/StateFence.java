@@ -20,6 +20,8 @@ public final class StateFence {
    */
   public record Reason(boolean isCorrupt, String description) {}
 
+  private static final long ANY_GENERATION = -1;
+
   private volatile boolean isRaised;
   private volatile @Nullable Reason reason;
   private volatile long generation;
@@ -51,8 +53,15 @@ public final class StateFence {
 
   /** Raises the fence, and has the leader's state fetched. The first reason counts. */
   public void discard(Reason why) {
+    discard(why, ANY_GENERATION);
+  }
+
+  /** Like {@link #discard(Reason)}, unless the state of that {@link #generation} is gone. */
+  public void discard(Reason why, long ofGeneration) {
     synchronized (this) {
-      if (reason != null) {
+      // Under the lock: a restore that ends now must not have its good state discarded.
+      boolean isObsolete = ofGeneration != ANY_GENERATION && ofGeneration != generation;
+      if (reason != null || isObsolete) {
         return;
       }
       reason = why;

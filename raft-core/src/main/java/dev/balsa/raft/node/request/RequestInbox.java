@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class RequestInbox {
   private final BatchQueue<Request<?>> arrived = new BatchQueue<>();
   private final OpenFutures openFutures;
+  private volatile boolean isClosed;
 
   /** What is left of the last batch, because it was over the limit of one iteration. */
   private @Nullable Request<?> rest;
@@ -30,6 +31,10 @@ public final class RequestInbox {
 
   public void add(Request<?> request) {
     arrived.add(request);
+    // After the request is queued, so that this thread or the closing one finds it.
+    if (isClosed) {
+      refuseAll(Runnable::run);
+    }
   }
 
   public boolean isEmpty() {
@@ -61,8 +66,12 @@ public final class RequestInbox {
     return count;
   }
 
-  /** Refuses, on {@code callbacks}, the requests that the loop has not taken and never will. */
+  /**
+   * Refuses, on {@code callbacks}, the requests that the loop has not taken and never will. Later
+   * requests are refused on the thread that adds them.
+   */
   public void refuseAll(Executor callbacks) {
+    isClosed = true;
     Refusal stopped = new Refusal(Refusal.Reason.STOPPED, 0);
     for (Request<?> each = arrived.takeAll(); each != null; each = each.next) {
       Request<?> request = each;

@@ -12,6 +12,8 @@ import dev.balsa.raft.spi.Transport;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -96,5 +98,59 @@ class ContextRaceTest {
     preemption.resume();
 
     assertThat(events).containsExactly("committed", "fenced");
+  }
+
+  @Test
+  void aFindingThatARestoreOvertakesDoesNotDiscardTheNewState() throws Exception {
+    StateFence fence = new StateFence();
+    long generation = fence.generation();
+
+    synchronized (fence) {
+      preemption.runUntilBlocked(
+          () -> fence.discard(new StateFence.Reason(true, "old"), generation));
+      fence.lower();
+    }
+    preemption.resume();
+
+    assertThat(fence.isRaised()).isFalse();
+  }
+
+  @Test
+  void aStateIsFencedBeforeItsReplacementIsRequested() throws Exception {
+    StateFence fence = new StateFence();
+    fence.onDiscarded(preemption::point);
+
+    preemption.runToPoint(() -> fence.discard(new StateFence.Reason(true, "corrupt")));
+
+    assertThat(fence.isRaised()).isTrue();
+    fence.lower();
+    preemption.resume();
+    assertThat(fence.isRaised()).isFalse();
+  }
+
+  @Test
+  void aReportedFailureStaysVisibleWhileItBecomesASuspension() throws Exception {
+    List<Suspension> reported = Stream.generate(Suspension::new).limit(200_000).toList();
+    reported.forEach(Suspension::report);
+    AtomicInteger current = new AtomicInteger();
+    Thread apply =
+        new Thread(
+            () -> {
+              for (Suspension each : reported) {
+                each.suspend(null, false);
+                each.clearReport();
+                current.incrementAndGet();
+              }
+            });
+    int servedReads = 0;
+
+    apply.start();
+    for (int at = 0; at < reported.size(); at = current.get()) {
+      Suspension each = reported.get(at);
+      servedReads += !each.isSuspended() || each.isStateIntact() ? 1 : 0;
+    }
+    apply.join();
+
+    assertThat(servedReads).isZero();
   }
 }

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Signal;
@@ -68,5 +69,25 @@ class RequestInboxTest {
     inbox.refuseAll(Runnable::run);
     open.abort(Runnable::run);
     assertThat(added).allMatch(request -> request.future().isCompletedExceptionally());
+  }
+
+  @Test
+  void aRequestThatIsAddedWhileAnotherThreadClosesTheInboxIsRefused() throws Exception {
+    try (Preemption preemption = new Preemption()) {
+      Request<?> early = add();
+      preemption.runToPoint(
+          () ->
+              inbox.refuseAll(
+                  refusal -> {
+                    preemption.point();
+                    refusal.run();
+                  }));
+
+      Request<?> late = add();
+      preemption.resume();
+
+      assertThat(early.future()).isCompletedExceptionally();
+      assertThat(late.future()).isCompletedExceptionally();
+    }
   }
 }
