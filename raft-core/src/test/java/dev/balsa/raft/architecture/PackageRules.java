@@ -82,6 +82,8 @@ public abstract class PackageRules {
                 (JavaClass used) -> {
                   JavaClass type = used.getBaseComponentType();
                   return type.getName().startsWith("dev.balsa.raft.")
+                      // The harness shares the prefix, but is an application itself.
+                      && !type.getName().startsWith("dev.balsa.raft.harness.")
                       && !classes.contain(type.getName())
                       && !exported.contains(type.getPackageName());
                 }))

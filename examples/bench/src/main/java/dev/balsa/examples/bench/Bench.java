@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | check | cluster | cold-start | memory | failover | restart",
+        "core | wal | library | groups | state | check | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -26,6 +26,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       GroupsCommand.class,
       LibraryCommand.class,
+      LinksCommand.class,
       MemoryCommand.class,
       RestartCommand.class,
       StateCommand.class,
@@ -69,7 +70,7 @@ public final class Bench implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "say what to measure: core, wal, library, groups, state, check, cluster, cold-start, memory,"
-            + " failover or restart");
+            + " links, failover or restart");
   }
 
   /** As the jar's manifest has it. */

@@ -62,6 +62,12 @@ final class LocalClusters {
 
   /** Starts the clusters, all at once, and ends them when the benchmark is over, or the JVM. */
   void use(List<String> flags, Benchmark benchmark) throws IOException, InterruptedException {
+    use(flags, clusters -> {}, benchmark);
+  }
+
+  /** The same, with a step that gets the clusters before their members start. */
+  void use(List<String> flags, Benchmark setUp, Benchmark benchmark)
+      throws IOException, InterruptedException {
     try (Scratch scratch = Scratch.in(directory)) {
       List<TimedCluster> clusters = new ArrayList<>();
       Thread killer =
@@ -76,6 +82,7 @@ final class LocalClusters {
         if (against != null) {
           clusters.add(new TimedCluster(against, flags, scratch.path().resolve("b")));
         }
+        setUp.run(clusters);
         for (TimedCluster cluster : clusters) {
           cluster.start(cluster.members());
         }

@@ -105,4 +105,15 @@ class LocalClustersTest {
     assertThat(run("failover")).isEqualTo(1);
     assertThat(err.toString()).contains("member has ended; it said: no such flag");
   }
+
+  @Test
+  void linksLimitsTheRateOfACatchUpAndOfPuts() {
+    int exit = run("links", "--runs=1", "--behind=0.6", "--seconds=1");
+    assertThat(exit).as(err.toString()).isZero();
+    // Bounds that the link sets, on a machine of any speed.
+    assertThat(out.toString())
+        .containsPattern("catch-up, % of transfer time +member +\\d{3,} ")
+        .containsPattern("catch-up given up +member +0 ")
+        .containsPattern("goodput, % of the link +member +(\\d{1,2}|100) ");
+  }
 }

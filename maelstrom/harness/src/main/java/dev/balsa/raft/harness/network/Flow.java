@@ -25,6 +25,7 @@ final class Flow extends ChannelInboundHandlerAdapter {
   private final Queue<Piece> waiting = new ArrayDeque<>();
   private Flow reverse;
   private long lastDue = System.nanoTime();
+  private long readAtNanos = lastDue;
   private boolean isOver;
 
   Flow(TcpNetwork network, Link link, Channel from, Channel to) {
@@ -52,7 +53,13 @@ final class Flow extends ChannelInboundHandlerAdapter {
       return;
     }
     long now = System.nanoTime();
-    lastDue = Math.max(lastDue, now + delay);
+    long transmitted = network.bandwidth().transmit(link, bytes.readableBytes(), now);
+    readAtNanos = transmitted - Bandwidth.QUEUE_NANOS;
+    if (readAtNanos > now) {
+      from.config().setAutoRead(false);
+      context.executor().schedule(this::pass, readAtNanos - now, TimeUnit.NANOSECONDS);
+    }
+    lastDue = Math.max(lastDue, transmitted + delay);
     waiting.add(new Piece(lastDue, bytes, entry));
     if (lastDue > now) {
       context.executor().schedule(this::pass, lastDue - now, TimeUnit.NANOSECONDS);
@@ -80,7 +87,7 @@ final class Flow extends ChannelInboundHandlerAdapter {
       to.write(next.bytes);
     }
     to.flush();
-    from.config().setAutoRead(waiting.size() < MOST_WAITING);
+    from.config().setAutoRead(waiting.size() < MOST_WAITING && readAtNanos <= System.nanoTime());
     // That a connection has ended is news as well: it does not get through a closed way.
     if (isOver && (!to.isActive() || isOpen && waiting.isEmpty())) {
       waiting.forEach(piece -> piece.bytes.release());

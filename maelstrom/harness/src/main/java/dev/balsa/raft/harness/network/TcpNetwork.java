@@ -50,6 +50,7 @@ public final class TcpNetwork implements Network, AutoCloseable {
   private final AtomicLong connections = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
   private final Journal journal = new Journal();
+  private final Bandwidth bandwidth = new Bandwidth();
   private volatile Consumer<String> onSend = message -> {};
   private volatile Consumer<String> onReceive = message -> {};
   private volatile Set<Link> cut = Set.of();
@@ -141,6 +142,15 @@ public final class TcpNetwork implements Network, AutoCloseable {
     } else {
       flows.remove(flow);
     }
+  }
+
+  /** Limits each direction between two nodes to this rate; 0, the default, means no limit. */
+  public void limit(long bytesPerSecond) {
+    bandwidth.limit(bytesPerSecond);
+  }
+
+  Bandwidth bandwidth() {
+    return bandwidth;
   }
 
   boolean isOpen(Link link) {
