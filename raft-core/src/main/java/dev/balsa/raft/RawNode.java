@@ -237,12 +237,23 @@ public final class RawNode {
 
   /**
    * Whether a peer is a good target for a leadership transfer or a promotion: it has answered
-   * within an election timeout, lacks at most one append of what is committed, has disk space and
-   * is not being repaired. False unless this member leads and has committed in its term. Changes
-   * nothing.
+   * within an election timeout, lacks at most one append or only {@linkplain #setRecentCommit
+   * recent commits}, has disk space and is not being repaired. False unless this member leads and
+   * has committed in its term. Changes nothing.
    */
   public boolean isCaughtUp(long peer) {
     return raft.requests().isCaughtUp(peer);
+  }
+
+  /**
+   * Lets this leader judge lag in time: a peer that has acknowledged this index may be promoted and
+   * counts as {@linkplain #isCaughtUp caught up}, however many bytes are in flight to it. Holds
+   * until the next call or the end of this leadership, and causes no Ready.
+   *
+   * @param index the commit index of about an election timeout ago; 0, the default, for none
+   */
+  public void setRecentCommit(long index) {
+    raft.requests().setRecentCommit(index);
   }
 
   /**

@@ -385,8 +385,7 @@ final class Leader implements Role {
     Progress peer = replicator.find(id);
     return peer != null
         && hasCommittedInTerm()
-        && raft.now() - peer.lastContact() < raft.config().electionTicks()
-        && replicator.lacksLittle(peer)
+        && reconfiguration.isCaughtUp(id)
         && LeaderTransfer.isFit(peer);
   }
 

@@ -17,6 +17,7 @@ import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.state.StateSink;
 import dev.balsa.raft.tracker.Progress;
+import dev.balsa.raft.tracker.ProgressState;
 
 /**
  * A leader's work on the configuration (paper, section 6; dissertation, chapter 4): takes changes,
@@ -40,6 +41,9 @@ final class Reconfiguration {
   /** The tick at which a lost voter asked to be replaced. It counts for one election timeout. */
   private long demotionAskedAt = NEVER;
 
+  /** See {@link dev.balsa.raft.RawNode#setRecentCommit}. */
+  private long recentCommit;
+
   Reconfiguration(Raft raft, Leader leader, Replicator replicator) {
     this(raft, leader, replicator, new IncarnationBinding(raft, replicator));
   }
@@ -57,11 +61,13 @@ final class Reconfiguration {
     Reconfiguration copy =
         new Reconfiguration(raft, leader, replicator, binding.copy(raft, replicator));
     copy.demotionAskedAt = demotionAskedAt;
+    copy.recentCommit = recentCommit;
     return copy;
   }
 
   void encodeState(StateSink sink) {
     binding.encodeState(sink);
+    sink.put(recentCommit);
     sink.put(demotionAskedAt != NEVER);
     if (demotionAskedAt != NEVER) {
       sink.putAge(raft.now(), demotionAskedAt, raft.config().electionTicks());
@@ -181,13 +187,19 @@ final class Reconfiguration {
     return raft.isMembershipPending() ? Reason.CHANGE_PENDING : null;
   }
 
+  void setRecentCommit(long index) {
+    recentCommit = index;
+  }
+
   /**
-   * Whether what this learner lacks would fit into one AppendEntries, and it is there to take it.
-   * It is a peer: a leader that is a learner itself waits for that to commit, or is leaving.
+   * Whether this peer answers, and lacks only recent commits or one AppendEntries. A learner is a
+   * peer: a leader that is a learner itself waits for that to commit, or is leaving.
    */
-  private boolean isCaughtUp(long learner) {
-    Progress peer = replicator.find(learner);
-    return replicator.lacksLittle(peer)
+  boolean isCaughtUp(long id) {
+    Progress peer = replicator.find(id);
+    boolean keepsPace =
+        recentCommit > 0 && peer.match() >= recentCommit && peer.state() == ProgressState.REPLICATE;
+    return (keepsPace || replicator.lacksLittle(peer))
         && raft.now() - peer.lastContact() < raft.config().electionTicks();
   }
 

@@ -168,6 +168,13 @@ public final class Requests {
     return raft.role() instanceof Leader leading ? leading.transfer(target) : notLeader();
   }
 
+  /** See {@link dev.balsa.raft.RawNode#setRecentCommit}. */
+  public void setRecentCommit(long index) {
+    if (raft.role() instanceof Leader leading) {
+      leading.reconfiguration().setRecentCommit(index);
+    }
+  }
+
   /** Whether this member leads and that peer could take over at once. */
   public boolean isCaughtUp(long peer) {
     return raft.role() instanceof Leader leading && leading.isCaughtUp(peer);

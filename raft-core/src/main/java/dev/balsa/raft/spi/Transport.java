@@ -176,6 +176,16 @@ public interface Transport extends AutoCloseable {
    */
   default void abortUnansweredFetch(long group) {}
 
+  /**
+   * Ends the fetch of this group's snapshot or checkpoint as a failure, however much has arrived:
+   * the sender no longer leads, and may have gone silent. The group fetches nothing else until the
+   * receiver is notified. Called by the group's loop; must not block. By default it only calls
+   * {@link #abortUnansweredFetch}.
+   */
+  default void abortFetch(long group) {
+    abortUnansweredFetch(group);
+  }
+
   @Override
   void close();
 

@@ -34,9 +34,13 @@ public final class MemoryTransport implements Transport {
   /** Who waits for a snapshot from a member that does not answer, by group. */
   private final Map<Long, SnapshotReceiver> unanswered = new ConcurrentHashMap<>();
 
+  /** Likewise from a member that has answered, and then sends nothing. */
+  private final Map<Long, SnapshotReceiver> stalled = new ConcurrentHashMap<>();
+
   private volatile Consumer<Message> beforeSend = message -> {};
   private volatile Consumer<Message> afterSend = message -> {};
   private volatile boolean answersNoFetch;
+  private volatile boolean stallsFetches;
   private volatile boolean corruptsFetches;
   private volatile Integer reportedFeatureLevel;
   private List<Queued> queued = new ArrayList<>();
@@ -268,16 +272,31 @@ public final class MemoryTransport implements Transport {
     answersNoFetch = true;
   }
 
+  /** From now on this member goes silent in the middle of each snapshot that it sends. */
+  public void stallFetches() {
+    stallsFetches = true;
+  }
+
   /** Whether one bit flips in each chunk that this member fetches. */
   public void corruptFetches(boolean isOn) {
     corruptsFetches = isOn;
   }
 
   @Override
+  public void abortFetch(long group) {
+    Transport.super.abortFetch(group);
+    abort(stalled, group);
+  }
+
+  @Override
   public void abortUnansweredFetch(long group) {
+    abort(unanswered, group);
+  }
+
+  private void abort(Map<Long, SnapshotReceiver> fetches, long group) {
     network.post(
         () -> {
-          SnapshotReceiver receiver = unanswered.remove(group);
+          SnapshotReceiver receiver = fetches.remove(group);
           if (receiver != null) {
             receiver.onFailure(new IOException("nobody has answered"));
           }
@@ -288,8 +307,8 @@ public final class MemoryTransport implements Transport {
   private void fetch(SnapshotRequest request, long end, SnapshotReceiver receiver) {
     try {
       MemoryTransport there = sender(request);
-      if (there.answersNoFetch) {
-        unanswered.put(request.group(), receiver);
+      if (there.answersNoFetch || there.stallsFetches) {
+        (there.answersNoFetch ? unanswered : stalled).put(request.group(), receiver);
         return;
       }
       if (!there.listener.mayFetchSnapshot(request.group(), self.member())) {

@@ -147,7 +147,7 @@ public class OutcomeTest {
   void aCommandThatASnapshotCoversEndsUnknown() {
     cluster =
         new TestCluster(
-            3, 1, options -> options.snapshotEvery(5).trailingEntries(0).electionTicks(40));
+            3, 1, options -> options.snapshotEveryBytes(300).trailingBytes(0).electionTicks(40));
     TestMember leader = cluster.leader();
     TestMember follower = cluster.follower();
     // The answer gets through, the entry does not.

@@ -14,7 +14,10 @@ class RetriesTest {
 
   private final TestCluster cluster =
       new TestCluster(
-          3, 1, options -> options.snapshotEvery(0).trailingEntries(0).entryCacheBytes(500));
+          3,
+          1,
+          options ->
+              options.snapshotEvery(0).snapshotEveryBytes(1).trailingBytes(0).entryCacheBytes(500));
   private final TestMember lagging = cluster.follower();
   private final TestMember leader = cluster.leader();
 

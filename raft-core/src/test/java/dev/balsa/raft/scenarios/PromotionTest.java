@@ -80,6 +80,24 @@ class PromotionTest {
     return ticks;
   }
 
+  @Test
+  void learnerThatLacksOnlyRecentCommitsHasCaughtUp() {
+    TestNode leader = TestNode.member(1, 3).config(c -> c.entryCacheBytes(0)).start();
+    leader.raw().setRecentCommit(1);
+    leader.becomeLeader().receive(leader.peer(2).accepts(1, 1), leader.peer(3).accepts(1, 1));
+    leader.change(CHANGE.addLearner(Member.of(4, "").bound(1004)));
+    leader.receive(leader.peer(2).accepts(1, 2), leader.peer(4).accepts(1, 2));
+    leader.propose("a");
+    leader.receive(leader.peer(2).accepts(1, 3));
+    assertThat(leader.raw().isCaughtUp(4)).as("set before it led").isFalse();
+    leader.raw().setRecentCommit(3);
+    assertThat(leader.raw().isCaughtUp(4)).isFalse();
+    leader.raw().setRecentCommit(2);
+    assertThat(leader.raw().checkMembership(CHANGE.promote(4))).isNull();
+    leader.raw().unreachable(4);
+    assertThat(leader.raw().isCaughtUp(4)).isFalse();
+  }
+
   /** It would refuse the commands before it. */
   @Test
   void aLearnerWithoutRoomIsSentAConfigurationOnceThatIsCommitted() {

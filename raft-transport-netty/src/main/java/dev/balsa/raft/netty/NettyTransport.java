@@ -554,6 +554,14 @@ public final class NettyTransport implements Transport {
     }
   }
 
+@Override
+public void abortFetch(long group) {
+SnapshotFetch fetch = fetches.get(group);
+if (fetch != null) {
+fetch.abandon();
+}
+}
+
   /**
    * Serves the {@linkplain #call calls} of other members from now on. Until then they end as not
    * sent.

@@ -20,6 +20,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class GroupCore {
 
   private boolean isStatusOld;
   private boolean wasRestoreRequested;
+  private LongSupplier recentCommit = () -> 0;
   private Supplier<@Nullable Refusal> beforeProposal = () -> null;
 
   /** The caller must not use {@code raw} afterwards. */
@@ -142,7 +144,13 @@ public final class GroupCore {
     return input().readIndex(request);
   }
 
+  /** Sets the source of {@link RawNode#setRecentCommit}, which is read whenever lag is judged. */
+  public void judgeLagBy(LongSupplier recentCommit) {
+    this.recentCommit = recentCommit;
+  }
+
   public ProposeResult proposeMembership(MembershipChange change) {
+    raw.setRecentCommit(recentCommit.getAsLong());
     return input().proposeMembership(change);
   }
 
@@ -256,6 +264,7 @@ public final class GroupCore {
   }
 
   public @Nullable Refusal checkMembership(MembershipChange change) {
+    raw.setRecentCommit(recentCommit.getAsLong());
     return raw.checkMembership(change);
   }
 
@@ -264,6 +273,7 @@ public final class GroupCore {
   }
 
   public boolean isCaughtUp(long peer) {
+    raw.setRecentCommit(recentCommit.getAsLong());
     return raw.isCaughtUp(peer);
   }
 

@@ -200,6 +200,12 @@ public final class Meters {
   @Help(unit = "groups", text = "Groups whose log writes do not complete")
   public final Gauge groupsDiskStalled = new Gauge();
 
+  @Help(unit = "groups", text = "Groups whose state machine is a request timeout or more behind")
+  public final Gauge groupsApplyStalled = new Gauge();
+
+  @Help(unit = "groups", text = "Groups led here in which a member answers but cannot catch up")
+  public final Gauge groupsLaggingMembers = new Gauge();
+
   @Help(unit = "groups", text = "Groups that have met another founding of themselves")
   public final Gauge foundingConflicts = new Gauge();
 

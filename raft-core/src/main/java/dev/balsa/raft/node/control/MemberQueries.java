@@ -36,6 +36,8 @@ public final class MemberQueries implements GroupPart {
   public static final int SKIP = 3;
   public static final int STATE_SUPPLY = 4;
   public static final int SHAPES = 12;
+  public static final int APPLIED = 20;
+  public static final int APPLY_LAG = 21;
 
   private final HostContext context;
   private final GroupCore core;

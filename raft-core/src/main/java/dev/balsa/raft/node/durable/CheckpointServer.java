@@ -55,6 +55,9 @@ public final class CheckpointServer implements GroupPart {
   private final SnapshotSupply supply;
   private long checkAt = Long.MAX_VALUE;
 
+  /** The size of the last checkpoint. */
+  private long lastBytes;
+
   /** How often the state has been replaced. */
   private long restores;
 
@@ -232,6 +235,7 @@ public final class CheckpointServer implements GroupPart {
     if (restores != restoresBefore || served.putIfAbsent(made.id().index(), made) != null) {
       discard(made);
     }
+    lastBytes = made.bytes();
     onEnded(null);
     supply.checkpoint.end();
     supply.onCheckpointMade();
@@ -282,6 +286,14 @@ public final class CheckpointServer implements GroupPart {
   /** The size of the newest checkpoint that is being served; 0 if there is none. */
   public synchronized long bytes() {
     return served.isEmpty() ? 0 : served.lastEntry().getValue().bytes();
+  }
+
+  /**
+   * The size of the last checkpoint, even if it is deleted: its receiver may still be catching up.
+   * Unlimited while one is being made within its time limit, because its size is not known yet.
+   */
+  public synchronized long transferBytes() {
+    return isMaking && supply.failures() == 0 ? Long.MAX_VALUE : lastBytes;
   }
 
   @Override

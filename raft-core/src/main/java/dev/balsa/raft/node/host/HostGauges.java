@@ -49,6 +49,8 @@ final class HostGauges {
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
     meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
     meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
+    meters.groupsApplyStalled.readFrom(running(groups, GroupLoop::isApplyStalled));
+    meters.groupsLaggingMembers.readFrom(running(groups, GroupLoop::outrunsMember));
     meters.groupsDiverged.readFrom(running(groups, group -> group.findings().hasDifference()));
     meters.groupsOdd.readFrom(running(groups, group -> group.findings().odd().contains(self)));
     meters.oddMember.readFrom(

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.leadership.LeaderBalancer.Place;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The leadership transfers that one group makes unasked: to a voter of higher priority, for the
- * {@link LeaderBalancer}, when it cannot give a follower a snapshot, and when it stops.
+ * {@link LeaderBalancer}, when it cannot apply or give a follower a snapshot, and when it stops.
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
@@ -52,6 +53,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private final long self;
   private final long electionTicks;
   private final CommitAge commits;
+  private final CommitAge recentCommits;
+  private final ApplyLag lag;
+  private final LeaderTerm term;
 
   /** By peer; kept across terms. */
   private final Map<Long, TransferBackoff> backoffs = new TreeMap<>();
@@ -73,6 +77,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private BooleanSupplier cannotApply = () -> false;
   private boolean isLeader;
 
+  /** The last tick at which this member did not lead. */
+  private long followedAt;
+
   private long nextCheck;
 
   /** The target of the last transfer for the balancer until its probation ends, else 0. */
@@ -88,8 +95,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       Requests requests,
       LeaderBalancer balancer,
       LeaderPin pin,
+      ApplyLag lag,
+      LeaderTerm term,
       BooleanSupplier cannotServeSnapshot) {
     this.pin = pin;
+    this.lag = lag;
+    this.term = term;
     this.cannotServeSnapshot = cannotServeSnapshot;
     this.context = context;
     this.group = group;
@@ -99,6 +110,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     this.self = context.identity.member().id();
     this.electionTicks = context.options.electionTicks();
     this.commits = new CommitAge(electionTicks / 2);
+    this.recentCommits = new CommitAge(electionTicks);
+    core.judgeLagBy(() -> recentCommits.oldIndex(group.ticks()));
   }
 
   /** Has leadership transferred while this holds. Called before the group runs. */
@@ -114,7 +127,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       onMembership(status.membership());
     }
     commits.onCommit(status.hardState().commit(), group.ticks());
+    recentCommits.onCommit(status.hardState().commit(), group.ticks());
     isLeader = status.leader() == self;
+    if (!isLeader) {
+      followedAt = group.ticks();
+    }
     // Not while they are all silent: a sleeping group would be polled until one of them returns.
     isOutranked =
         status.leader() == self
@@ -186,7 +203,10 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   @Override
   public long dueTick() {
     return isOutranked
-            || (isLeader && (cannotServeSnapshot.getAsBoolean() || cannotApply.getAsBoolean()))
+            || (isLeader
+                && (cannotServeSnapshot.getAsBoolean()
+                    || cannotApply.getAsBoolean()
+                    || isTooSlow()))
         ? nextCheck
         : NEVER;
   }
@@ -199,21 +219,33 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     nextCheck = now + electionTicks / 2;
     Status status = core.status();
     if (cannotApply.getAsBoolean()) {
-      transferToNext(status, now, "this member has stopped applying");
+      transferToNext(status, now, true, "this member has stopped applying");
+    } else if (isTooSlow()) {
+      // Not pinned: a preferred member gets leadership back when it has caught up.
+      transferToNext(status, now, false, "this member's state machine is behind");
     } else if (cannotServeSnapshot.getAsBoolean()) {
-      transferToNext(status, now, "a follower needs a snapshot that this member cannot make");
+      transferToNext(status, now, true, "a follower needs a snapshot that this member cannot make");
     } else if (isOutranked) {
       transferForPriority(status, now);
     }
   }
 
+  /** Whether this leader's state machine keeps clients waiting. */
+  private boolean isTooSlow() {
+    // Followers that are just as slow need time to report that.
+    return lag.ticks() >= 2 * electionTicks
+        && group.ticks() - followedAt >= electionTicks
+        && lag.isApplying()
+        && (lag.isStalled() || term.readyTerm() == 0);
+  }
+
   /** No member knows which other can, so leadership goes around in the order of the ids. */
-  private void transferToNext(Status status, long now, String cause) {
+  private void transferToNext(Status status, long now, boolean isPinned, String cause) {
     status.progress().stream()
         .map(Status.PeerProgress::id)
         .filter(id -> isFit(status, id) && !backoff(id).isPausing(now))
         .min((a, b) -> Long.compareUnsigned(a - self, b - self))
-        .ifPresent(id -> maybeTransfer(status, id, true, cause));
+        .ifPresent(id -> maybeTransfer(status, id, isPinned, cause));
   }
 
   /** Transfers to the voter of the highest priority that has been healthy for long enough. */
@@ -262,23 +294,31 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   /**
    * Transfers leadership before the group stops: to a fit voter of the highest priority, and among
-   * those to the one that leads the fewest groups. If none is fit, the core takes the furthest.
+   * those to the one that leads the fewest groups. If none is fit, to the furthest.
    */
   public void handOver(String cause) {
-    Status status = core.status();
-    long chosen =
-        status.progress().stream()
-            // A second candidate would split the vote with the one of a transfer in progress.
-            .filter(peer -> status.transferee() == 0 && isFit(status, peer.id()))
-            .max(
-                Comparator.comparingInt((Status.PeerProgress peer) -> priorityOf(peer.id()))
-                    .thenComparingInt(peer -> -balancer.leadersOn(peer.id()))
-                    .thenComparingLong(Status.PeerProgress::match))
-            .map(Status.PeerProgress::id)
-            .orElse(0L);
-    requests.handOver(chosen, false, cause);
+    requests.handOver(successor(), false, cause);
     // At once, so that the next group sees it counted.
     onStatus(core.status());
+  }
+
+  private long successor() {
+    Status status = core.status();
+    return status.progress().stream()
+        // A second candidate would split the vote with the one of a transfer in progress.
+        .filter(peer -> status.transferee() == 0 && hasLog(status, peer.id()))
+        .max(
+            Comparator.comparingLong((Status.PeerProgress peer) -> lag.appliedBy(peer.id()))
+                .thenComparingInt(peer -> priorityOf(peer.id()))
+                .thenComparingInt(peer -> -balancer.leadersOn(peer.id()))
+                .thenComparingLong(Status.PeerProgress::match))
+        .map(Status.PeerProgress::id)
+        .orElse(0L);
+  }
+
+  /** The target of a transfer that names none; 0 for the core's choice, which sees only logs. */
+  public long anyTarget() {
+    return core.status().progress().stream().allMatch(peer -> applies(peer.id())) ? 0 : successor();
   }
 
   /** The group has stopped. */
@@ -290,6 +330,14 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   // ---------------------------------------------------------------- any transfer
 
   private boolean isFit(Status status, long peer) {
+    return applies(peer) && hasLog(status, peer);
+  }
+
+  private boolean applies(long peer) {
+    return lag.appliedBy(peer) == ApplyLag.CURRENT;
+  }
+
+  private boolean hasLog(Status status, long peer) {
     // A peer whose disk has stalled answers heartbeats and may lack little, but never catches up.
     long overdue = commits.oldIndex(group.ticks());
     return status.membership().voters().contains(peer)

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.leadership.LeaderPlacement;
 import dev.balsa.raft.node.peers.LeaderLink;
 import dev.balsa.raft.node.peers.LeaderLinks;
@@ -39,6 +40,7 @@ import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.request.Transfer;
 import dev.balsa.raft.node.request.Transfers;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -53,6 +55,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private final GroupParts<R> parts;
   private final GroupHandle group;
   private final LeaderLinks links;
+  private final LongSupplier anyTarget;
   private final long requestTicks;
   private final GroupCore core;
   private final Endings<R> endings;
@@ -72,12 +75,19 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
 
   private SoftState soft = new SoftState(RoleType.FOLLOWER, 0);
 
-  GroupClients(HostContext context, GroupParts<R> parts, PeerReports reports, LeaderLinks links) {
+  GroupClients(
+      HostContext context,
+      GroupParts<R> parts,
+      PeerReports reports,
+      LeaderLinks links,
+      ApplyLag lag,
+      LongSupplier anyTarget) {
     GroupCore core = parts.core();
     this.context = context;
     this.parts = parts;
     this.group = parts.group();
     this.links = links;
+    this.anyTarget = anyTarget;
     this.requestTicks = HostSettings.requestTicks(context.options);
     this.core = core;
     this.endings = new Endings<>(context, parts.group().applies());
@@ -87,7 +97,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     this.changes = new PendingMemberships(context, core, endings);
     this.checks =
         new MembershipChanges(
-            new CheckedRequest.Scope(context, reports, core, endings, changes, reads::probe),
+            new CheckedRequest.Scope(context, reports, core, endings, changes, reads::probe, lag),
             group);
   }
 
@@ -222,7 +232,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     parts.events().onTransfer(cause);
     // What was asked before goes before.
     proposer.flush();
-    Refusal refusal = core.transferLeadership(target);
+    Refusal refusal = core.transferLeadership(target == 0 ? anyTarget.getAsLong() : target);
     if (refusal == null) {
       parts.pin().onTransfer(isPinned);
     }

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.control.SettingsRecorder;
@@ -92,6 +93,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupEventLog events;
   private final GroupAccess access;
   private final LeaderTerm leaderTerm;
+  private final ApplyLag lag;
   private final GroupLeases leases;
   private final MemberPolls polls;
   private final EntrySkips skips;
@@ -142,19 +144,30 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.events = new GroupEventLog(status.last(), () -> core.firstCorruptIndex() != 0);
     LeaderPin pin = new LeaderPin(context, this, core);
     GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, pin, events);
-    this.clients = new GroupClients<>(context, shared, peers.reports(), host.leaderLinks());
+    MemberQueries queries = new MemberQueries(context, core);
+    this.lag = new ApplyLag(context, this, core, queries);
+    this.clients =
+        new GroupClients<>(
+            context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget);
     this.sleep =
         new GroupSleep(context, this, core, clock, host.hostLinks(), clients::isProbeAnswer);
     ColdReads coldReads = new ColdReads(context, this, core, retries, this::checkEntries);
     this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, this);
     this.firstElection = host.pacer().new Ticket(this, core, clock);
+    this.leaderTerm = new LeaderTerm(this, context.listener);
     this.placement =
         new LeaderPlacement(
-            context, this, core, clients, host.balancer(), pin, snapshots::cannotServe);
-    this.leaderTerm = new LeaderTerm(this, context.listener);
+            context,
+            this,
+            core,
+            clients,
+            host.balancer(),
+            pin,
+            lag,
+            leaderTerm,
+            snapshots::cannotServe);
     MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
-    MemberQueries queries = new MemberQueries(context, core);
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
     ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
@@ -184,12 +197,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             retries,
             repair,
             snapshots.trimmer(),
+            snapshots.trimmer().catchUps(),
             install,
             snapshots.checkpoints(),
             snapshots.supply(),
             snapshots,
             polls,
             queries,
+            lag,
+            new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
             suspension,
             skips,
             stateReplacement,
@@ -271,6 +287,20 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   public GroupLeases leases() {
     return leases;
+  }
+
+  /** For any thread. */
+  public boolean isApplyStalled() {
+    return lag.isStalled();
+  }
+
+  /** Whether this member leads, and another cannot catch up. For any thread. */
+  public boolean outrunsMember() {
+    return snapshots.trimmer().catchUps().isFailing();
+  }
+
+  private long anyTarget() {
+    return placement.anyTarget();
   }
 
   public LeaderTerm leaderTerm() {
@@ -599,6 +629,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     }
     if (now != null) {
       work.carryOut(now);
+      if (!now.reads().isEmpty()) {
+        lag.onReads();
+      }
       leaderTerm.onCommitted(status.last(), now.committed());
     }
     if (isStatusDue) {

@@ -9,6 +9,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.sched.RequestGate;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class AutoPromotion {
   private final GroupCore core;
   private final NodeOptions options;
+  private final ApplyLag lag;
   private Membership membership = Membership.NONE;
   private List<Long> learners = List.of();
 
@@ -35,7 +37,8 @@ final class AutoPromotion {
   private long nextCheck;
   private @Nullable MembershipRequest last;
 
-  AutoPromotion(GroupCore core, NodeOptions options) {
+  AutoPromotion(GroupCore core, NodeOptions options, ApplyLag lag) {
+    this.lag = lag;
     this.core = core;
     this.options = options;
   }
@@ -70,7 +73,11 @@ final class AutoPromotion {
     nextCheck = now + options.heartbeatTicks();
     for (long id : learners) {
       MembershipChange change = MembershipChange.none().promote(id).expecting(membership.id());
-      if (!isBusy && core.isCaughtUp(id) && core.checkMembership(change) == null) {
+      // A round that is bound to fail would hold up other learners, and leadership transfers.
+      boolean keepsPace =
+          lag.appliedBy(id) == ApplyLag.CURRENT
+              || (lag.isBehind() && !lag.isStalled() && lag.isApplying());
+      if (!isBusy && keepsPace && core.isCaughtUp(id) && core.checkMembership(change) == null) {
         RequestGate gate = new RequestGate(1, 0);
         gate.maybeEnter(0);
         last =

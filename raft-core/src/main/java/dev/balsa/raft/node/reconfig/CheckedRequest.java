@@ -8,6 +8,7 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.peers.PeerReports;
 import dev.balsa.raft.node.request.Endings;
 import dev.balsa.raft.node.request.MembershipRequest;
@@ -29,7 +30,8 @@ public abstract class CheckedRequest {
       GroupCore core,
       Endings<?> endings,
       PendingMemberships appended,
-      Runnable heartbeat) {}
+      Runnable heartbeat,
+      ApplyLag lag) {}
 
   final HostContext context;
   final PeerReports reports;
@@ -71,6 +73,9 @@ public abstract class CheckedRequest {
       refuse(new Refusal(Refusal.Reason.LEADER_CHANGED, status.leader()));
     }
   }
+
+  /** The request has been appended or refused. */
+  void onFinished() {}
 
   final boolean isDone() {
     return isDone;
@@ -117,6 +122,7 @@ public abstract class CheckedRequest {
   /** The core has answered the request's last step; from here on it ends like any other change. */
   final void finish(ProposeResult result) {
     isDone = true;
+    onFinished();
     scope.appended.onAnswer(request, result);
   }
 

@@ -59,7 +59,7 @@ public final class MembershipChanges {
     this.core = scope.core();
     this.group = group;
     this.receiver = new ChangeReceiver(scope, group, this::changeHere);
-    this.promotion = new AutoPromotion(core, context.options);
+    this.promotion = new AutoPromotion(core, context.options, scope.lag());
   }
 
   public boolean isIdle() {

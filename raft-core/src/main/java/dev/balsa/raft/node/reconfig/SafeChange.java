@@ -11,6 +11,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.request.MembershipRequest;
 import dev.balsa.raft.node.request.Refusals;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -36,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * CHECKING    to appended, refused, or CATCHING_UP
  * CATCHING_UP to CONFIRMING or ROLLING_BACK
- * CONFIRMING  to appended or ROLLING_BACK
+ * CONFIRMING  to appended, CATCHING_UP or ROLLING_BACK
  * ROLLING_BACK to refused
  * </pre>
  */
@@ -63,6 +64,9 @@ public final class SafeChange extends CheckedRequest {
   private final long catchUpDeadline;
   private final Map<Long, Progress> learners = new TreeMap<>();
 
+  private final ApplyLag lag;
+
+  private PromotionRound round;
   private MembershipChange change;
   private Phase phase = Phase.CHECKING;
 
@@ -80,12 +84,19 @@ public final class SafeChange extends CheckedRequest {
       long now) {
     super(scope, request, now);
     this.rolledBack = rolledBack;
+    this.lag = scope.lag();
+    this.round = new PromotionRound(lag, core.status(), change);
     // The expected configuration has been compared. Until the append, it can only be replaced by
     // one with the same members: this leader binds incarnations, and holds back other changes.
     this.change = change.expecting(null);
     this.effect = new ChangeEffect(core.status().membership(), change, context.transport);
     this.timeoutTicks = HostSettings.requestTicks(context.options);
     this.catchUpDeadline = now + MAX_CATCH_UP_TIMEOUTS * timeoutTicks;
+  }
+
+  @Override
+  void onFinished() {
+    round.close();
   }
 
   @Override
@@ -102,7 +113,12 @@ public final class SafeChange extends CheckedRequest {
   private void check(Status status, long now) {
     Set<Long> reachable = reachable(status);
     String obstacle = formerMember();
-    if (obstacle == null && (!effect.affectsQuorum() || effect.hasQuorum(reachable))) {
+    String lack = round.poll(status, now);
+    if (lack != null) {
+      if (areAnswersDue(now)) {
+        refuse(new Refusal(Refusal.Reason.LEARNER_BEHIND, status.leader(), lack));
+      }
+    } else if (obstacle == null && (!effect.affectsQuorum() || effect.hasQuorum(reachable))) {
       ProposeResult result = core.proposeMembership(change);
       if (result.isAccepted() || !mayRetry(result, now)) {
         finish(result);
@@ -179,6 +195,11 @@ public final class SafeChange extends CheckedRequest {
       // Catching up may have taken long, and a voter may have failed meanwhile.
       phase = Phase.CONFIRMING;
       checkAgain(now);
+      round.close();
+      round = new PromotionRound(lag, status, change);
+    } else if (refusal == null && round.poll(status, now) != null) {
+      phase = areAnswersDue(now) ? Phase.CATCHING_UP : phase;
+      giveUpIfStalled(status, now);
     } else if (refusal == null && effect.hasQuorum(reachable)) {
       request.deadline = now + timeoutTicks;
       finish(core.proposeMembership(change));
@@ -187,12 +208,16 @@ public final class SafeChange extends CheckedRequest {
         giveUp(status, invalid(effect.describeShortage(reachable)), now);
       }
     } else if (isTransient(refusal) || refusal.reason() == Refusal.Reason.LEARNER_BEHIND) {
-      String stall = stall(status, reachable, now);
-      if (stall != null) {
-        giveUp(status, new Refusal(Refusal.Reason.LEARNER_BEHIND, status.leader(), stall), now);
-      }
+      giveUpIfStalled(status, now);
     } else {
       giveUp(status, refusal, now);
+    }
+  }
+
+  private void giveUpIfStalled(Status status, long now) {
+    String stall = stall(status, reachable(status), now);
+    if (stall != null) {
+      giveUp(status, new Refusal(Refusal.Reason.LEARNER_BEHIND, status.leader(), stall), now);
     }
   }
 

@@ -131,6 +131,7 @@ public final class GroupSnapshots implements GroupPart {
             cleaner,
             snapshotBytes,
             this::stateBytes,
+            this::transferBytes,
             () -> isTaking && failures == 0);
     this.schedule =
         new SnapshotSchedule(context, budget, trimmer.sizes(), status, status.snapshotIndex());
@@ -403,8 +404,12 @@ public final class GroupSnapshots implements GroupPart {
   }
 
   /** What a follower has to fetch if the entries that it needs are dropped. */
-  private long stateBytes() {
+  public long stateBytes() {
     return Math.max(schedule.snapshotBytes(), checkpoints == null ? 0 : checkpoints.bytes());
+  }
+
+  private long transferBytes() {
+    return Math.max(stateBytes(), checkpoints == null ? 0 : checkpoints.transferBytes());
   }
 
   private void onWriteFailed(long index, String detail, Throwable cause) {

@@ -7,7 +7,7 @@ import dev.balsa.raft.node.storage.LogBudget;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,14 +15,19 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Trailing entries stay for members that lag a little. A leader also keeps what live followers
  * need that lag more or are fetching a snapshot: otherwise each would need the next snapshot as
- * soon as it has this one. Both are bounded by count and by bytes.
+ * soon as it has this one. That is bounded by bytes alone.
  *
  * <p><b>Threads.</b> The loop's alone, except for {@link #recover}.
  */
 @NullMarked
 final class LogRetention {
-  /** How many times the usual number of entries may be kept for a follower. */
-  private static final int MAX_RETENTION = 4;
+  /**
+   * How many times the state's size is kept for a follower that catches up from a snapshot. If its
+   * link is faster than the writes, less than the state's size is written during the transfer. But
+   * a small entry counts up to 3.5 times its size on the wire, and the log may already have grown
+   * by half a state since the snapshot.
+   */
+  private static final int STATES_PER_TRANSFER = 4;
 
   /** Options are capped at this, so that sums of them do not overflow. */
   private static final long UNLIMITED = Long.MAX_VALUE / 16;
@@ -44,18 +49,32 @@ final class LogRetention {
   /** The limit of all groups together for what followers need, in bytes. */
   private final long followerPool;
 
-  /**
-   * The peers that were fetching a snapshot at the last compaction, and its highest possible index.
-   */
-  private TreeMap<Long, Long> transfers = new TreeMap<>();
+  private final CatchUps catchUps;
+
+  /** The size of the snapshot or checkpoint that followers fetch. */
+  private final LongSupplier transferBytes;
 
   private long retainedBytes;
 
-  LogRetention(NodeOptions options, LogBudget budget, EntrySizes sizes) {
+  LogRetention(
+      NodeOptions options,
+      LogBudget budget,
+      EntrySizes sizes,
+      CatchUps catchUps,
+      LongSupplier transferBytes) {
+    this.catchUps = catchUps;
+    this.transferBytes = transferBytes;
     this.options = options;
     this.budget = budget;
     this.sizes = sizes;
-    this.followerPool = capped(options.snapshotEveryBytes()) + capped(options.trailingBytes());
+    this.followerPool =
+        finite(options.snapshotEveryBytes(), NodeOptions.DEFAULTS.snapshotEveryBytes())
+            + finite(options.trailingBytes(), NodeOptions.DEFAULTS.trailingBytes());
+  }
+
+  /** A program that compacts by count alone must not let one follower fill the leader's disk. */
+  private static long finite(long option, long otherwise) {
+    return option < UNLIMITED ? option : otherwise;
   }
 
   private static long capped(long option) {
@@ -69,7 +88,8 @@ final class LogRetention {
    * @return whether the log retains more than it may
    */
   boolean recover(LogEngine storage, Status status, long snapshotBytes) {
-    long limit = followerLimit(snapshotBytes);
+    long limit =
+        Math.max(followerLimit(snapshotBytes), budget.retainable(options.trailingBytes(), 0));
     ArrayDeque<Integer> found = new ArrayDeque<>();
     long total = 0;
     long index = status.snapshotIndex();
@@ -106,6 +126,11 @@ final class LogRetention {
     return Math.max(snapshotBytes, budget.retainable(followerPool, retainedBytes));
   }
 
+  private long transferLimit() {
+    return budget.retainable(followerPool, retainedBytes)
+        + STATES_PER_TRANSFER * capped(transferBytes.getAsLong());
+  }
+
   /** The first index to keep below a snapshot at this index, which has so many bytes. */
   long firstIndexToKeep(Status status, long snapshotIndex, long snapshotBytes, Trailing trailing) {
     long trailingBytes =
@@ -116,22 +141,21 @@ final class LogRetention {
         };
     long entries = trailing == Trailing.NONE ? 0 : capped(options.trailingEntries());
     long first = firstWithin(snapshotIndex, entries, trailingBytes);
-    long followerEntries = entries + MAX_RETENTION * (capped(options.snapshotEvery()) + entries);
-    long lowest = firstWithin(snapshotIndex, followerEntries, followerLimit(snapshotBytes));
-    TreeMap<Long, Long> running = new TreeMap<>();
+    catchUps.onStatus(status);
     for (Status.PeerProgress peer : status.progress()) {
-      // The next append names the term of match. Keeping that entry makes its term survive a
-      // restart; the snapshot has the term of its own index.
-      long needed = peer.match() < snapshotIndex ? peer.match() : snapshotIndex + 1;
-      if (peer.state().equals("snapshot")) {
-        needed = transfers.getOrDefault(peer.id(), status.snapshotIndex());
-        running.put(peer.id(), needed);
-      }
-      if (peer.active()) {
-        first = Math.min(first, Math.max(lowest, needed));
+      long fetched = catchUps.snapshotOf(peer.id());
+      if (peer.active() || fetched > 0) {
+        // The next append names the term of that entry. Keeping it makes its term survive a
+        // restart; the snapshot has the term of its own index.
+        long held = Math.max(peer.match(), fetched);
+        long needed = held < snapshotIndex ? held : snapshotIndex + 1;
+        long limit =
+            fetched > 0 && trailing != Trailing.NONE
+                ? transferLimit()
+                : followerLimit(snapshotBytes);
+        first = Math.min(first, Math.max(needed, sizes.firstWithin(snapshotIndex, limit)));
       }
     }
-    transfers = running;
     return Math.max(status.firstIndex(), first);
   }
 

@@ -35,6 +35,7 @@ public final class LogTrimmer implements GroupPart {
   private final SnapshotCleaner cleaner;
   private final EntrySizes sizes = new EntrySizes();
   private final LogRetention retention;
+  private final CatchUps catchUps;
   private final LongSupplier stateBytes;
   private final BooleanSupplier isSnapshotComing;
 
@@ -48,6 +49,7 @@ public final class LogTrimmer implements GroupPart {
    * Reads the sizes of the retained entries.
    *
    * @param stateBytes what a follower has to fetch if the entries that it needs are dropped
+   * @param transferBytes what the followers that are catching up have to fetch, or have fetched
    * @param isSnapshotComing whether a snapshot is being taken, and the last one did not fail
    */
   LogTrimmer(
@@ -58,6 +60,7 @@ public final class LogTrimmer implements GroupPart {
       SnapshotCleaner cleaner,
       long snapshotBytes,
       LongSupplier stateBytes,
+      LongSupplier transferBytes,
       BooleanSupplier isSnapshotComing) {
     this.context = context;
     this.group = group;
@@ -65,8 +68,14 @@ public final class LogTrimmer implements GroupPart {
     this.cleaner = cleaner;
     this.stateBytes = stateBytes;
     this.isSnapshotComing = isSnapshotComing;
-    this.retention = new LogRetention(context.options, budget, sizes);
+    this.catchUps = new CatchUps(context, group, core, budget);
+    this.retention = new LogRetention(context.options, budget, sizes, catchUps, transferBytes);
     this.isTrimDue = retention.recover(context.storage, core.status(), snapshotBytes);
+  }
+
+  /** For any thread. */
+  public CatchUps catchUps() {
+    return catchUps;
   }
 
   EntrySizes sizes() {

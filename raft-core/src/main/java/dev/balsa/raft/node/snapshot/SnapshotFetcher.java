@@ -109,15 +109,26 @@ final class SnapshotFetcher {
   /** The core needs the leader's snapshot. */
   void fetch(SnapshotFetch fetch) {
     wanted = fetch;
+    abort();
+    maybeEndPause();
+    maybeFetch();
+  }
+
+  /** The core takes a former leader's snapshot only in place of corrupt entries. */
+  void onLeader(long leader) {
+    if (leader != 0 && leader != lastSender && core.firstCorruptIndex() == 0) {
+      abort();
+    }
+  }
+
+  /** The core would discard what is being fetched, and its sender may have gone silent. */
+  private void abort() {
     if (isFetching) {
-      // Usually from an earlier leader, which may have stepped down because its disk hangs.
-      context.transport.abortUnansweredFetch(group.id());
+      context.transport.abortFetch(group.id());
       if (checkpoint != null) {
         checkpoint.cancel();
       }
     }
-    maybeEndPause();
-    maybeFetch();
   }
 
   /** A failure with one leader is no reason to wait with the next. */

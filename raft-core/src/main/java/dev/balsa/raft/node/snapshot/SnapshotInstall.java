@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.snapshot;
 
+import dev.balsa.raft.message.InstallSnapshot;
+import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupCore;
@@ -42,6 +45,7 @@ public final class SnapshotInstall implements GroupPart {
 
   private final HostContext context;
   private final GroupHandle group;
+  private final GroupCore core;
   private final GroupApplier<?> applier;
   private final GroupSnapshots snapshots;
   private final SnapshotFetcher fetcher;
@@ -51,6 +55,9 @@ public final class SnapshotInstall implements GroupPart {
   private @Nullable SnapshotMetadata latest;
 
   private long retryAt = NEVER;
+
+  /** The tick by which the leader has the acknowledgement of the last snapshot. */
+  private long acknowledgedBy;
 
   /** Restored, and not yet reported to the listener; oldest first. */
   private final ArrayDeque<SnapshotMetadata> restored = new ArrayDeque<>(0);
@@ -65,6 +72,7 @@ public final class SnapshotInstall implements GroupPart {
       GroupSnapshots snapshots) {
     this.context = context;
     this.group = group;
+    this.core = core;
     this.applier = applier;
     this.snapshots = snapshots;
     this.retryPause =
@@ -89,6 +97,27 @@ public final class SnapshotInstall implements GroupPart {
   }
 
   @Override
+  public void onSoftState(SoftState before, SoftState now) {
+    acknowledgedBy = 0;
+    fetcher.onLeader(now.leader());
+  }
+
+  /**
+   * A leader offers its newest snapshot until one is acknowledged. An offer that crosses that
+   * acknowledgement would start a second transfer; if one is needed, the offer is repeated.
+   */
+  @Override
+  public boolean intercept(Message message) {
+    if (!(message instanceof InstallSnapshot offer) || core.isRestoring()) {
+      return false;
+    }
+    Status status = core.status();
+    return offer.from() == status.leader()
+        && offer.snapshot().index() > status.snapshotIndex()
+        && (status.durableIndex() < status.snapshotIndex() || group.ticks() < acknowledgedBy);
+  }
+
+  @Override
   public long dueTick() {
     return Math.min(retryAt, fetcher.dueTick());
   }
@@ -110,6 +139,7 @@ public final class SnapshotInstall implements GroupPart {
     }
     snapshots.onRestoring(snapshot);
     latest = snapshot;
+    acknowledgedBy = group.ticks() + context.options.electionTicks();
     load(snapshot);
   }
 

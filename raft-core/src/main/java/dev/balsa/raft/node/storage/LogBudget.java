@@ -34,6 +34,9 @@ public final class LogBudget {
   /** Entries that are kept although a snapshot covers them. */
   private final AtomicLong retained = new AtomicLong();
 
+  /** Entries that followers have stored while their state machines were behind. */
+  private final AtomicLong backlog = new AtomicLong();
+
   /** How many groups have a latest snapshot of each size. */
   private final TreeMap<Long, Integer> snapshotSizes = new TreeMap<>();
 
@@ -107,6 +110,15 @@ public final class LogBudget {
     return Math.max(share(pool), pool - Math.max(0, retained.get() - own));
   }
 
+  public void addBacklog(long bytes) {
+    backlog.addAndGet(bytes);
+  }
+
+  /** How much of {@code pool} a group's backlog may take that is {@code own} now. */
+  public long backlogAllowed(long pool, long own) {
+    return Math.max(share(pool), pool - Math.max(0, backlog.get() - own));
+  }
+
   /** A group's latest snapshot has changed its size; 0 for none. */
   public synchronized void onSnapshotSize(long before, long now) {
     snapshotSizes.computeIfPresent(before, (size, count) -> count == 1 ? null : count - 1);
@@ -121,7 +133,7 @@ public final class LogBudget {
     return context.options.snapshotEvery() == 0 ? 0 : Math.max(1, largestSnapshot + growth.get());
   }
 
-  /** Whether another failed snapshot may be logged: on one disk, all groups fail together. */
+  /** Whether another warning may be logged: on one disk or link, all groups fail together. */
   public synchronized boolean mayWarn() {
     long now = context.clock.nanoTime();
     if (warnings == 0 || now - minuteBeganNanos >= TimeUnit.MINUTES.toNanos(1)) {

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.context.HostContext;
@@ -117,6 +118,42 @@ class CheckpointTransferTest {
     assertThat(behind.machine.calls).contains("install");
     cluster.awaitCaughtUp(behind);
     assertThat(behind.host.metrics().snapshotFetches.value()).isOne();
+  }
+
+  @Test
+  void oneCheckpointIsEnoughThoughMoreThanItsSizeIsWrittenMeanwhile() throws IOException {
+    cluster.options = options -> options.snapshotEveryBytes(2_000).trailingBytes(0);
+    Peer behind = leaveBehind(20);
+    behind.start();
+    // It gets the checkpoint, and no entries until the leader has deleted that.
+    cluster.network.intercept(
+        (message, delivery) -> {
+          if (message.to() != behind.id
+              || received(behind) == 0
+              || !(message instanceof AppendEntries)) {
+            delivery.run();
+          }
+        });
+    behind.held.add("log");
+    cluster.tickUntil(() -> received(behind) > 0);
+    cluster.write(50);
+    cluster.leader().compact();
+    behind.held.clear();
+    cluster.tick(150);
+    assertThat(cluster.leader().files()).containsExactly("identity");
+    cluster.leader().compact();
+    cluster.isolate(0);
+    cluster.awaitCaughtUp(behind);
+    assertThat(behind.host.metrics().snapshotFetches.value()).isOne();
+  }
+
+  @Test
+  void transferLeavesASenderThatWentSilent() throws IOException {
+    Peer behind = startSlowTransfer();
+    cluster.leader().transport.stallFetches();
+    cluster.isolate(cluster.leader().id);
+    cluster.awaitCaughtUp(behind);
+    assertThat(received(behind)).isLessThan(110_000);
   }
 
   @Test
