@@ -705,6 +705,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Stops, and gives back its shares of what the groups of the host use together. */
   public void release() {
     stop();
+    // The host's shutdown does not visit a group that has left.
+    requests.refuseAll(refusal -> applies().add(Task.of(refusal)));
     health.uncount();
     gates.release();
     context.repairs.forget(id());
