@@ -554,13 +554,13 @@ public final class NettyTransport implements Transport {
     }
   }
 
-@Override
-public void abortFetch(long group) {
-SnapshotFetch fetch = fetches.get(group);
-if (fetch != null) {
-fetch.abandon();
-}
-}
+  @Override
+  public void abortFetch(long group) {
+    SnapshotFetch fetch = fetches.get(group);
+    if (fetch != null) {
+      fetch.abandon();
+    }
+  }
 
   /**
    * Serves the {@linkplain #call calls} of other members from now on. Until then they end as not

@@ -354,11 +354,11 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
   }
 
   /** Gives up because the group no longer wants this snapshot. */
-void abandon() {
-onLoop(() -> fail(new IOException(who() + " no longer leads, or has made another offer")));
-}
+  void abandon() {
+    onLoop(() -> fail(new IOException(who() + " no longer leads, or has made another offer")));
+  }
 
-/** Gives up; the receiver is told of a failure unless it has been told already. */
+  /** Gives up; the receiver is told of a failure unless it has been told already. */
   void abort() {
     onLoop(() -> fail(new IOException("the transport is closed")));
   }

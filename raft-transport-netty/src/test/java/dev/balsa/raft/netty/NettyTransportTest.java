@@ -720,15 +720,15 @@ class NettyTransportTest {
 
   @Test
   void abortFetchEndsAFetchThatHasBegun() throws Exception {
-NettyTransport transport = start();
-MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
-playSender(transport, receiver, 3);
-transport.abortFetch(5);
-assertThat(await(receiver.outcomes).toString()).contains("member 2#14 no longer leads");
-}
+    NettyTransport transport = start();
+    MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
+    playSender(transport, receiver, 3);
+    transport.abortFetch(5);
+    assertThat(await(receiver.outcomes).toString()).contains("member 2#14 no longer leads");
+  }
 
-@Test
-void aSecondFetchOfAGroupIsRefused() throws Exception {
+  @Test
+  void aSecondFetchOfAGroupIsRefused() throws Exception {
     NettyTransport transport = start();
     MemorySnapshot.Receiver first = new MemorySnapshot.Receiver();
     playSender(transport, first, 10);
