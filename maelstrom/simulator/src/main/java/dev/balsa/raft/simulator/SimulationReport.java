@@ -100,7 +100,7 @@ public record SimulationReport(
     List<String> kinds =
         FaultKind.all().stream()
             .map(Object::toString)
-            .filter(faults::containsKey)
+            .filter(kind -> faults.getOrDefault(kind, 0L) > 0)
             .sorted()
             .toList();
     SortedMap<String, List<String>> pairs = new TreeMap<>();

@@ -13,37 +13,44 @@ import java.util.ArrayList;
 public final class CommittedLog implements Checker {
   private final Verdict verdict;
 
-  /** Entry {@code i + 1} at position {@code i}. */
+  /** Entry {@code base + i + 1} at position {@code i}. */
   private final ArrayList<Entry> entries = new ArrayList<>();
 
-  /** The term in which somebody first knew entry {@code i + 1} committed. */
+  /** The term in which somebody first knew entry {@code base + i + 1} committed. */
   private final ArrayList<Long> terms = new ArrayList<>();
 
   /** By member: how far its commits were compared, within its present run. */
   private final PerMember<Long> compared = new PerMember<>();
 
+  /** The index after which the founding's log begins; 0 unless it is a recovery. */
+  private long base;
+
   public CommittedLog(Verdict verdict) {
     this.verdict = verdict;
   }
 
-  /** How far the log is known, in entries from index 1 on. */
+  void beginAfter(long index) {
+    base = index;
+  }
+
+  /** How far the log is known. */
   public long lastIndex() {
-    return entries.size();
+    return base + entries.size();
   }
 
   /** The highest commit index that anybody has had; its entry may not be known yet. */
   public long highestCommit() {
-    return terms.size();
+    return base + terms.size();
   }
 
   /** The committed entry at {@code index}, null if it is not known. */
   public Entry entry(long index) {
-    return index < 1 || index > entries.size() ? null : entries.get((int) index - 1);
+    return index <= base || index > lastIndex() ? null : entries.get((int) (index - base - 1));
   }
 
   /** The first known command after {@code index}; null if there is none. */
   public Entry firstCommandAfter(long index) {
-    for (long next = index + 1; next <= entries.size(); next++) {
+    for (long next = Math.max(base, index) + 1; next <= lastIndex(); next++) {
       if (entry(next).type() == EntryType.NORMAL) {
         return entry(next);
       }
@@ -53,7 +60,7 @@ public final class CommittedLog implements Checker {
 
   /** The last entry that is known; null if none is. */
   public Entry last() {
-    return entry(entries.size());
+    return entry(lastIndex());
   }
 
   /** The last entry that was known committed in a term before this one; zero if there is none. */
@@ -76,7 +83,7 @@ public final class CommittedLog implements Checker {
   @Override
   public void onTurn(Observed member, NodeView view) {
     long commit = view.commit();
-    while (terms.size() < commit) {
+    while (highestCommit() < commit) {
       terms.add(view.term());
     }
     // The log in memory is known as far as it is durable: there the model has the same entries.
@@ -102,12 +109,12 @@ public final class CommittedLog implements Checker {
     if (entry == null) {
       return;
     }
-    if (index == entries.size() + 1) {
+    if (index == lastIndex() + 1) {
       entries.add(entry);
-    } else if (index <= entries.size() && !entries.get((int) index - 1).equals(entry)) {
+    } else if (entry(index) != null && !entry(index).equals(entry)) {
       verdict.violated(
           Property.STATE_MACHINE_SAFETY,
-          member + " committed " + entry + " where " + entries.get((int) index - 1) + " was");
+          member + " committed " + entry + " where " + entry(index) + " was");
     }
   }
 }

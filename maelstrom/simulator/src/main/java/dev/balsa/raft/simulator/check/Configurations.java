@@ -54,6 +54,13 @@ public final class Configurations implements Checker {
     committed = first;
   }
 
+  /** A recovery has made this one, and the log begins after its founding's index. */
+  public void beginRecovered(Membership first) {
+    committed = first;
+    readTo = first.founding().index();
+    log.beginAfter(readTo);
+  }
+
   /** The latest configuration that anybody has known to be committed. */
   public Membership committed() {
     return committed;

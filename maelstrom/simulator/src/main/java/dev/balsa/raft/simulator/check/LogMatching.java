@@ -4,7 +4,8 @@ package dev.balsa.raft.simulator.check;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Persist;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
 /**
  * Log Matching: if two logs hold an entry with the same index and term, they agree in everything up
@@ -24,7 +25,7 @@ public final class LogMatching implements Checker {
   private final Verdict verdict;
 
   /** By index. */
-  private final ArrayList<Seen> seen = new ArrayList<>();
+  private final Map<Long, Seen> seen = new LinkedHashMap<>();
 
   public LogMatching(Verdict verdict) {
     this.verdict = verdict;
@@ -56,17 +57,14 @@ public final class LogMatching implements Checker {
   }
 
   private void check(Observed member, Entry entry, EntryId before) {
-    int index = Math.toIntExact(entry.index());
-    while (seen.size() <= index) {
-      seen.add(null);
-    }
+    long index = entry.index();
     Seen first = seen.get(index);
     while (first != null && first.entry.term() != entry.term()) {
       first = first.other;
     }
     if (first == null) {
       if (before != null) {
-        seen.set(index, new Seen(entry, before, seen.get(index)));
+        seen.put(index, new Seen(entry, before, seen.get(index)));
       }
       return;
     }
@@ -83,7 +81,7 @@ public final class LogMatching implements Checker {
 
   /** Null if no member has written it. */
   Entry find(EntryId id) {
-    Seen each = id.index() < seen.size() ? seen.get((int) id.index()) : null;
+    Seen each = seen.get(id.index());
     while (each != null && each.entry.term() != id.term()) {
       each = each.other;
     }

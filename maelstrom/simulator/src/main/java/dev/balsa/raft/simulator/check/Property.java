@@ -24,6 +24,14 @@ public enum Property {
   FOUNDING("Founding"),
   /** No automatic step gives up the last copy of an acknowledged write. */
   LAST_COPY("Last Copy"),
+  /** A group whose own replicas are intact serves, whatever has happened to other groups. */
+  CONTAINMENT("Containment"),
+  /** A replica is deleted only if a history that contains its own has gone on without it. */
+  DELETION("Proven Deletion"),
+  /** A stored replica that the catalog does not expect is listed, and does not run. */
+  INVENTORY("Inventory"),
+  /** The operator can bring a shard back from any intact copy; one without is listed as lost. */
+  RECOVERABILITY("Recoverability"),
   /** A member that was added again is not reported as removed, as far as it can know. */
   REMOVAL("Removal"),
   /** Reads and writes take effect between their call and their answer. */

@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
+import dev.balsa.raft.simulator.host.LeaderCallbacks;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
@@ -41,7 +42,6 @@ final class MemberRun<R> extends Program {
   private Instance<R> instance;
   private NodeListener service = NodeListener.NONE;
   private final NodeView view;
-  private final LeaderCallbacks leadership;
 
   /** Whom it was told of before it was a member; null for one of the first. */
   private final Members contacts;
@@ -55,7 +55,6 @@ final class MemberRun<R> extends Program {
     this.world = world;
     this.observed = member.observed();
     this.view = process.storage().watchService(observed, world.checkers()).view();
-    this.leadership = new LeaderCallbacks(world.checkers(), observed);
     this.machine = member.machines().create();
     world.useFeaturesOf(machine.delegate());
     this.contacts = isFounder ? null : world.contacts(member.id());
@@ -81,7 +80,6 @@ final class MemberRun<R> extends Program {
         contacts == null
             ? host.group(Observed.GROUP, machine, world.bootstrap())
             : host.join(Observed.GROUP, machine, contacts);
-    node.terminated().whenComplete((done, failure) -> leadership.onTerminated());
   }
 
   @Override
@@ -103,17 +101,23 @@ final class MemberRun<R> extends Program {
   }
 
   @Override
+  protected long lastApplied(long group) {
+    return group == Observed.GROUP ? machine.lastApplied() : super.lastApplied(group);
+  }
+
+  @Override
   public void onLeaderReady(long group, long term) {
+    super.onLeaderReady(group, term);
     if (group == Observed.GROUP) {
-      leadership.onReady(node, term, machine.lastApplied());
+      process().leadership(group).watch(node);
       service.onLeaderReady(group, term);
     }
   }
 
   @Override
   public void onLeaderLost(long group, long term) {
+    super.onLeaderLost(group, term);
     if (group == Observed.GROUP) {
-      leadership.onLost(term);
       service.onLeaderLost(group, term);
     }
   }
@@ -192,6 +196,7 @@ final class MemberRun<R> extends Program {
    * with null if the state machine gave no such result.
    */
   CompletableFuture<Indexed<R>> propose(byte[] command, boolean mayFence) {
+    LeaderCallbacks leadership = process().leadership(Observed.GROUP);
     if (mayFence && leadership.hasLed()) {
       // A fenced proposal does not report its index, so its command is looked up.
       long from = machine.lastApplied() + 1;

@@ -16,6 +16,7 @@ public enum Excuse {
   LYING_DISK_STOPPED("the simulator kept a member down whose disk had lost writes unnoticed"),
   GROUP_DELETED("the simulator deleted a further group that had lost replicas"),
   DATABASE_DELETED("the simulator deleted a corrupt database that did not open"),
+  REPLICA_RESTARTED("the simulator restarted a host whose replica failed on a lost database"),
   HISTORY_REWRITTEN("a restore or a forced recovery dropped committed entries"),
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),

@@ -173,6 +173,11 @@ public final class Marks {
     return EXCLUDED.contains(mark);
   }
 
+  /** Whether it names a situation; other marks of a run name faults and features. */
+  public static boolean isSituation(String mark) {
+    return NAMES.contains(mark) || mark.equals(UNDECIDED);
+  }
+
   /** All that a long campaign is expected to reach. */
   public static List<String> all() {
     return REACHABLE;

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** A data directory, mounted or not, and what the simulator knows of it. */
 @NullMarked
@@ -75,6 +76,11 @@ public class Volume {
 
   public final SimulatedFileSystem files() {
     return files;
+  }
+
+  /** What its log of this group has promised; null if no replica has run on it. */
+  public final @Nullable Observed log(long group) {
+    return logs.get(group);
   }
 
   /** That of the log that was opened last; 0 before the first start. */

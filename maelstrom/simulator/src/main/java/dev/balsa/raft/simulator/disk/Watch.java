@@ -81,7 +81,8 @@ public final class Watch {
     return checkers != null && (life == null || checkers.verdict().violation() == null);
   }
 
-  private void check(Consumer<Checkers> check) {
+  /** Runs the check with the checkers of its founding, if it has one that is still checked. */
+  public void check(Consumer<Checkers> check) {
     if (isChecked()) {
       check.accept(Objects.requireNonNull(checkers));
     }

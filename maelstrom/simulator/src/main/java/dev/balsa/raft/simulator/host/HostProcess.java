@@ -15,8 +15,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,8 @@ public final class HostProcess implements Turns.Member {
   /** Above the drift that a fault injects. */
   private static final double LEASE_DRIFT = 0.12;
 
+  private static final long POLL_NANOS = 500_000_000;
+
   private final Machine machine;
   private final Cluster<?> cluster;
   private final ObservedLogEngine storage;
@@ -39,6 +43,10 @@ public final class HostProcess implements Turns.Member {
   /** The replicas whose cores have done something in the current iteration. */
   private final List<Watch> touched = new ArrayList<>();
 
+  /** By group, for its latest run. */
+  private final Map<Long, LeaderCallbacks> leadership = new TreeMap<>();
+
+  private long polledAt;
   private @Nullable Program program;
   private @Nullable RaftHost host;
 
@@ -82,6 +90,7 @@ public final class HostProcess implements Turns.Member {
   }
 
   private TraceSink traceOf(Program running, Watch watch) {
+    leadership.put(watch.group(), new LeaderCallbacks(watch));
     return event -> {
       if (touched.isEmpty() || !touched.get(touched.size() - 1).equals(watch)) {
         touched.add(watch);
@@ -112,6 +121,11 @@ public final class HostProcess implements Turns.Member {
 
   public RaftHost host() {
     return Objects.requireNonNull(host);
+  }
+
+  /** The group must have been started in this process. */
+  public LeaderCallbacks leadership(long group) {
+    return Objects.requireNonNull(leadership.get(group));
   }
 
   public ObservedLogEngine storage() {
@@ -198,6 +212,10 @@ public final class HostProcess implements Turns.Member {
       }
     }
     touched.clear();
+    if (cluster.scheduler().now() >= polledAt + POLL_NANOS) {
+      polledAt = cluster.scheduler().now();
+      leadership.forEach((group, callbacks) -> host().find(group).ifPresent(callbacks::poll));
+    }
     running.afterTurn();
     return true;
   }

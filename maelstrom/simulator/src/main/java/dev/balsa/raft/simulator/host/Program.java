@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.host;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
@@ -35,6 +36,28 @@ public abstract class Program implements NodeListener {
 
   /** An agent has run, and the process is alive. */
   protected void afterTurn() {}
+
+  /** The index of the last command in the group's state machine, where the program can see it. */
+  protected long lastApplied(long group) {
+    return process.storage().watch(group).view().commit();
+  }
+
+  /** An override must call this. */
+  @Override
+  public void onLeaderReady(long group, long term) {
+    LeaderCallbacks callbacks = process.leadership(group);
+    RaftNode<?> node = host().find(group).orElse(null);
+    if (node != null && !callbacks.hasLed()) {
+      var unused = node.terminated().whenComplete((done, failure) -> callbacks.onTerminated());
+    }
+    callbacks.onReady(term, lastApplied(group));
+  }
+
+  /** An override must call this. */
+  @Override
+  public void onLeaderLost(long group, long term) {
+    process.leadership(group).onLost(term);
+  }
 
   @Override
   public final void onRemoved(long group, Membership removal) {

@@ -106,7 +106,10 @@ public enum FaultKind {
   LYING_DISK(seldom(), seconds(), DiskFaults::lie),
   EMPTY_DISK(
       seldom(), moment(), service(DirectoryFaults::emptyDisk).or(shards(ShardFaults::emptyDisk))),
-  OLDER_COPY(seldom(), seconds(), service(DirectoryFaults::olderCopy)),
+  OLDER_COPY(
+      seldom(),
+      seconds(),
+      service(DirectoryFaults::olderCopy).or(shards(ShardFaults::returningVolumes))),
 
   // Databases of durable state machines.
   CRASH_IN_APPLY(
@@ -119,7 +122,8 @@ public enum FaultKind {
       service(DatabaseFaults::crashInMaintenance).or(shards(ShardFaults::crashInMaintenance))),
   LOST_DATABASE(
       seldom(), moment(), service(DatabaseFaults::lost).or(shards(ShardFaults::lostDatabase))),
-  OLDER_DATABASE(seldom(), seconds(), service(DatabaseFaults::older)),
+  OLDER_DATABASE(
+      seldom(), seconds(), service(DatabaseFaults::older).or(shards(ShardFaults::olderDatabase))),
 
   // Membership.
   GROWTH(often(), moment(), service(MembershipFaults::growth)),

@@ -60,7 +60,8 @@ public final class Nemesis {
                     files ->
                         Stream.of(Step.FLUSH, Step.CHECKPOINT, Step.INSTALL)
                             .anyMatch(files::hasDiedIn));
-            case LOST_DATABASE, OLDER_DATABASE -> !databases.isEmpty() && !begun.containsKey(kind);
+            case LOST_DATABASE, OLDER_DATABASE, CORRUPT_DATABASE ->
+                !databases.isEmpty() && !begun.containsKey(kind);
             default -> !begun.containsKey(kind);
           };
       if (isMissing) {

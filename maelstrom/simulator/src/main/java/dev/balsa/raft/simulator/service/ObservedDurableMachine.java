@@ -43,7 +43,9 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   @Override
   public long open(MachineContext context) throws IOException {
     files.onOpening(context.directory());
-    long index = call("open", () -> machine.open(context));
+    // An overwritten database is right to throw.
+    long index =
+        files.isCorrupt() ? machine.open(context) : call("open", () -> machine.open(context));
     String how = "opened its database at index " + index + " after " + files.lastCrash();
     shared.trace.note("open", member.id(), how);
     if (index < files.promised()) {

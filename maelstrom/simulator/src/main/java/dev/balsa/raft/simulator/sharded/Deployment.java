@@ -65,6 +65,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   Members founders = membersOf(LongStream.rangeClosed(1, REPLICAS));
   private final Specification<?, ?, R> specification;
   private final Map<Long, ShardChecker<?, ?, R>> checkers = new TreeMap<>();
+  private final Map<Long, DeletionChecker> deletions = new TreeMap<>();
   private final List<DatabaseFiles> databases = new ArrayList<>();
   private int databaseVolumes;
 
@@ -133,6 +134,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
     server.disk().noticeRepair();
     return server.isUp()
         && !server.disk().isDoubtful()
+        && !server.isOutdated
         && server.databases.behind.isEmpty()
         && server.host().repairs().isEmpty()
         && server.host().storedGroups().stream()
@@ -173,6 +175,19 @@ public final class Deployment<R> extends Cluster<Server<R>> {
 
   ShardChecker<?, ?, R> checker(long shard) {
     return checkers.computeIfAbsent(shard, id -> new ShardChecker<>(this, id, specification));
+  }
+
+  DeletionChecker deletions(long shard) {
+    return deletions.computeIfAbsent(
+        shard,
+        id ->
+            new DeletionChecker(
+                verdict(), id, entry -> ClientCall.of(entry.data(), calls) != null));
+  }
+
+  /** The host has another log than before. */
+  void onOtherLog(long host) {
+    deletions.values().forEach(checker -> checker.forget(host));
   }
 
   long trueMillis() {

@@ -21,7 +21,13 @@ final class Server<R> extends Machine {
   Release<?, R, ?> release;
 
   DatabaseVolume databases;
-  Set<Long> deleted = Set.of();
+
+  /** The groups that its log had deleted when last seen; null if it has another log since. */
+  @Nullable Set<Long> deleted;
+
+  /** Whether it has run on other volumes than these since it last wrote to them. */
+  boolean isOutdated;
+
   String lastFailure = "";
 
   /** Set while it is expected to refuse to run because its release is too old. */
@@ -85,7 +91,7 @@ final class Server<R> extends Machine {
   private boolean asksForRepair(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart()) {
-        return disk().isDoubtful() || world.isRewritten;
+        return disk().isDoubtful() || isOutdated || world.isRewritten;
       }
     }
     return false;
@@ -98,12 +104,14 @@ final class Server<R> extends Machine {
   @Override
   public void onReplaced() {
     world.note("set aside", id(), "its log");
-    if (!disk().isDoubtful() && !world.isRewritten) {
+    if (!disk().isDoubtful() && !isOutdated && !world.isRewritten) {
       world.verdict().violated(Property.IDENTITY, "host " + id() + " gives up an intact log");
     } else if (wasReordered) {
       world.marks().on(Excuse.REORDERED_WRITE);
     }
     databases.forgetAll();
+    isOutdated = false;
+    world.onOtherLog(id());
   }
 
   @Override
@@ -124,8 +132,24 @@ final class Server<R> extends Machine {
   void mount(Volume log, DatabaseVolume otherDatabases) {
     crash(CrashMode.KEEP_ALL);
     disk().mount(log);
+    world.onOtherLog(id());
     databases = otherDatabases;
+    deleted = null;
+    isOutdated = false;
     wasReordered = false;
+  }
+
+  /** Kills the host, which comes back with empty volumes. Returns what gives it its own back. */
+  Runnable unmount() {
+    Volume log = disk().volume();
+    DatabaseVolume own = databases;
+    world.note("empty", id(), "volumes");
+    mount(Volume.empty(id()), world.newDatabaseVolume());
+    return () -> {
+      world.note("remount", id(), "its volumes");
+      mount(log, own);
+      isOutdated = true;
+    };
   }
 
   /** Starts a host that was {@linkplain #retire shut down}. */

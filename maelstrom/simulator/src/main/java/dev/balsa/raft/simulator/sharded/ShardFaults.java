@@ -3,7 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.fault.ClockFaults;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
@@ -13,12 +13,12 @@ import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The faults that need to know that a cluster runs {@link Shards}. */
+/** The faults that need to know that a cluster runs {@code Shards}. */
 @NullMarked
 public final class ShardFaults {
   private ShardFaults() {}
@@ -29,9 +29,44 @@ public final class ShardFaults {
     if (!server.isUp() || !server.disk().mayBeReplaced()) {
       return null;
     }
-    world.note("empty", server.id(), "volumes");
-    server.mount(Volume.empty(server.id()), world.newDatabaseVolume());
+    var unused = server.unmount();
     return Fault.BY_ITSELF;
+  }
+
+  /** A host runs on empty volumes for a while, and then gets its own back. */
+  public static @Nullable Runnable returningVolumes(Deployment<?> world, SeededRandom random) {
+    Server<?> server = world.anyMember(random);
+    if (!server.isUp() || !server.disk().mayBeReplaced()) {
+      return null;
+    }
+    Runnable remount = server.unmount();
+    return () -> {
+      if (world.isOpen() && !server.hasStopped() && server.disk().mayBeReplaced()) {
+        remount.run();
+      }
+    };
+  }
+
+  /** One of a host's databases is backed up now, and restored when the fault ends. */
+  public static @Nullable Runnable olderDatabase(Deployment<?> world, SeededRandom random) {
+    Server<?> server = world.anyMember(random);
+    DatabaseVolume volume = server.databases;
+    // The backup's schema is not tracked.
+    if (volume.directories.isEmpty() || world.firstVersion != world.lastVersion) {
+      return null;
+    }
+    long shard = Deployment.pick(List.copyOf(volume.directories.keySet()), random);
+    Path directory = Objects.requireNonNull(volume.directories.get(shard));
+    if (!server.isUp() || !Files.isDirectory(directory) || volume.behind.contains(shard)) {
+      return null;
+    }
+    FileImage backup = FileImage.of(directory);
+    Observed log = server.disk().volume().log(shard);
+    return () -> {
+      if (world.isOpen() && Objects.equals(log, server.disk().volume().log(shard))) {
+        changeDatabase(world, server, shard, files -> backup);
+      }
+    };
   }
 
   /** One of a host's databases is deleted, and its log stays. */
@@ -47,21 +82,28 @@ public final class ShardFaults {
   private static @Nullable Runnable changeDatabase(
       Deployment<?> world, SeededRandom random, UnaryOperator<FileImage> fault) {
     Server<?> server = world.anyMember(random);
-    DatabaseVolume volume = server.databases;
-    if (!server.isUp() || volume.directories.isEmpty() || !world.canSpare(server.id())) {
-      return null;
+    List<Long> shards = List.copyOf(server.databases.directories.keySet());
+    return !shards.isEmpty()
+            && changeDatabase(world, server, Deployment.pick(shards, random), fault)
+        ? Fault.BY_ITSELF
+        : null;
+  }
+
+  private static boolean changeDatabase(
+      Deployment<?> world, Server<?> server, long shard, UnaryOperator<FileImage> fault) {
+    Path directory = server.databases.directories.get(shard);
+    if (directory == null || !server.isUp() || !world.canSpare(server.id())) {
+      return false;
     }
-    Map.Entry<Long, Path> database =
-        Deployment.pick(List.copyOf(volume.directories.entrySet()), random);
     server.crash(CrashMode.KEEP_ALL);
-    if (!Files.isDirectory(database.getValue())) {
-      return null;
+    if (!Files.isDirectory(directory)) {
+      return false;
     }
-    world.note("database", server.id(), "of shard " + database.getKey() + " is lost");
-    fault.apply(FileImage.of(database.getValue())).writeTo(database.getValue());
-    volume.flushed.remove(database.getKey());
-    volume.behind.add(database.getKey());
-    return Fault.BY_ITSELF;
+    world.note("database", server.id(), "of shard " + shard + " is replaced");
+    fault.apply(FileImage.of(directory)).writeTo(directory);
+    server.databases.flushed.remove(shard);
+    server.databases.behind.add(shard);
+    return true;
   }
 
   /** A shard of 1 to 5 replicas exists for a while, and is moved like the others. */

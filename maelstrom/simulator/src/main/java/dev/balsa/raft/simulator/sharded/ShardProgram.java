@@ -12,11 +12,14 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
@@ -132,15 +135,32 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   }
 
   @Override
+  protected void onTrace(Watch watch, TraceEvent event) {
+    if (event instanceof TraceEvent.Started) {
+      world.deletions(watch.group()).forget(id());
+    }
+  }
+
+  @Override
+  protected void onChanged(Watch watch) {
+    // Beyond the durable index, the stored log may still have entries that the core has replaced.
+    long commit = Math.min(watch.view().commit(), watch.view().durableIndex());
+    world.deletions(watch.group()).onCommitted(id(), watch.observed().acknowledged(), commit);
+  }
+
+  @Override
   protected void afterTurn() {
     reconfiguring.removeIf(this::reportIfCommitted);
     Set<Long> deleted = host().deletedGroups();
     if (!deleted.equals(server.deleted)) {
       for (long shard : new TreeSet<>(deleted)) {
-        if (!server.deleted.contains(shard)) {
+        if (server.deleted != null && !server.deleted.contains(shard)) {
           world.note("deleted", id(), "its replica of shard " + shard);
           server.databases.forget(shard);
           world.placements.onReplicaDeleted(shard, id());
+          if (!world.placements.doomed.contains(shard)) {
+            world.deletions(shard).onDeleted(id());
+          }
         }
       }
       server.deleted = new TreeSet<>(deleted);
@@ -168,7 +188,14 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   }
 
   @Override
+  protected long lastApplied(long group) {
+    CheckedMachine<R, M> machine = machines.get(group);
+    return machine == null ? super.lastApplied(group) : machine.applied;
+  }
+
+  @Override
   public void onLeaderReady(long group, long term) {
+    super.onLeaderReady(group, term);
 
     reconfiguring.add(group);
   }
@@ -187,6 +214,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   public void onGroupFailed(long group, Throwable cause) {
     if (server.databases.behind.contains(group)) {
       // Shards does not restart a replica that has failed after its start.
+      world.marks().on(Excuse.REPLICA_RESTARTED);
       server.exit();
     } else {
       server.onFailure("stops group " + group, cause);

@@ -243,6 +243,9 @@ public final class Simulate implements Callable<Integer> {
     if (trace && which.seed == null) {
       throw misuse("--trace goes with --seed");
     }
+    if (pairs && which.seeds == null) {
+      throw misuse("--pairs goes with --seeds");
+    }
     if (hashes && which.seeds == null) {
       throw misuse("--hashes goes with --seeds");
     }
@@ -337,9 +340,7 @@ public final class Simulate implements Callable<Integer> {
   private void reportUnexpectedMarks(Set<String> reached, Function<String, Long> seedOf) {
     PrintWriter to = json ? err() : out();
     for (String mark : reached) {
-      if (expectedMarks.contains(mark)
-          || mark.startsWith(Marks.NO_EFFECT)
-          || mark.startsWith(Marks.MET)) {
+      if (expectedMarks.contains(mark) || !Marks.isSituation(mark)) {
         continue;
       }
       String what =
@@ -374,13 +375,14 @@ public final class Simulate implements Callable<Integer> {
     Counts counts = new Counts(campaign, expectedMarks);
     out().println(json ? counts.json() : counts.line());
     if (pairs) {
+      // Beside JSON, the text must not go where a program reads.
+      PrintWriter to = json ? err() : out();
       SimulationReport report = campaign.report();
-      report.featuresThatMetNoFault().forEach(feature -> out().println(feature + " met no fault"));
+      report.featuresThatMetNoFault().forEach(feature -> to.println(feature + " met no fault"));
       report
           .pairsThatNeverMet()
           .forEach(
-              (feature, kinds) ->
-                  out().println(feature + " never met " + String.join(", ", kinds)));
+              (feature, kinds) -> to.println(feature + " never met " + String.join(", ", kinds)));
     }
     if (marks) {
       for (String mark : expectedMarks) {

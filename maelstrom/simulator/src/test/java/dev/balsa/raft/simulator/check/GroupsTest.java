@@ -16,6 +16,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.disk.Groups;
 import dev.balsa.raft.simulator.disk.Watch;
+import dev.balsa.raft.simulator.host.LeaderCallbacks;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,7 @@ class GroupsTest {
   }
 
   /** A replica that leads term 1 of this founding, from a snapshot. */
-  private void lead(long group, long member, long founding) {
+  private Watch lead(long group, long member, long founding) {
     Membership membership = VOTERS.withFounding(new Founding(founding, 1)).at(new EntryId(1, 1));
     Watch watch = new Watch(group, groups, new Disk(member, new TreeMap<>()));
     watch.onTrace(
@@ -61,6 +62,7 @@ class GroupsTest {
             membership));
     watch.onTrace(new TraceEvent.RoleChanged(1, member, RoleType.LEADER, member));
     watch.onTurn();
+    return watch;
   }
 
   @Test
@@ -68,6 +70,20 @@ class GroupsTest {
     lead(Shards.CATALOG_GROUP, 1, 7);
     lead(Shards.CATALOG_GROUP, 2, 7);
     assertThat(violations).containsExactly(Shards.CATALOG_GROUP + " Election Safety");
+  }
+
+  @Test
+  void leaderCallbacksMustAlternateInEveryGroup() {
+    LeaderCallbacks catalog = new LeaderCallbacks(lead(Shards.CATALOG_GROUP, 1, 7));
+    catalog.onReady(1, 1);
+    catalog.onLost(1);
+    LeaderCallbacks shard = new LeaderCallbacks(lead(5, 1, 7));
+    shard.onReady(1, 1);
+    assertThat(violations).isEmpty();
+
+    catalog.onLost(1);
+    shard.onTerminated();
+    assertThat(violations).containsExactly(Shards.CATALOG_GROUP + " Leadership", "5 Leadership");
   }
 
   @Test

@@ -6,9 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.host.Feature;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -81,6 +85,37 @@ class MixedProfilesTest {
           .as(name)
           .isEqualTo(drawn.traceHash());
     }
+  }
+
+  @Test
+  void anOverwrittenDatabaseIsDeletedAndRebuiltWithAndWithoutShards() {
+    Faults faults =
+        Faults.exactly(
+                "corrupt-database 1500000000 1 01",
+                "corrupt-database 2000000000 1 02",
+                "corrupt-database 2500000000 1 03")
+            .withRepair();
+    Duration duration = Duration.ofSeconds(3);
+    for (SeedResult result :
+        List.of(
+            BuiltIn.DURABLE.simulation().duration(duration).faults(faults).run(1),
+            ShardedSimulation.of(new TallyService(false, true))
+                .duration(duration)
+                .faults(faults)
+                .run(1))) {
+      assertThat(result.violation()).isNull();
+      assertThat(result.marks()).contains(Excuse.DATABASE_DELETED.toString());
+    }
+  }
+
+  @Test
+  void aShardedCampaignPrintsOnlyJsonAndCallsNoFaultARareState() {
+    StringWriter out = new StringWriter();
+    StringWriter err = new StringWriter();
+    String[] arguments = "--seeds 1 --profile shards --duration 5 --pairs --json".split(" ");
+    assertThat(Simulate.run(new PrintWriter(out), new PrintWriter(err), arguments)).isZero();
+    assertThat(out.toString()).hasLineCount(1).containsPattern("\"kill\":[1-9]");
+    assertThat(err.toString()).contains("leases met no fault").doesNotContain("rare state");
   }
 
   @Test
