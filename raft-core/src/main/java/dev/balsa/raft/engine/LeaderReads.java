@@ -49,6 +49,10 @@ final class LeaderReads {
 
   /** The latest lease, or null. */
   ReadLease lease() {
+    if (!raft.membership().isVoter(raft.self().id())) {
+      // A successor that has this configuration does not wait for this leader.
+      return null;
+    }
     return lease.lease(
         raft.log().commitIndex(),
         raft.membership().leaseReads(),
@@ -65,8 +69,19 @@ final class LeaderReads {
 
   /** Returns whether this reading ends the wait for earlier leaders' leases. */
   boolean onClock(long nowNanos) {
-    boolean isReleased = raft.predecessor().hasReleased(raft.log().commitId().term());
-    return lease.onClock(nowNanos, raft.membership().leaseReads(), isReleased);
+    boolean isReleased =
+        lease.isWaiting()
+            && raft.predecessor()
+                .hasReleased(raft.term(), this::termBelow, raft.log().commitId().term(), nowNanos);
+    boolean ends = lease.onClock(nowNanos, raft.membership().leaseReads(), isReleased);
+    raft.predecessor().onLeading(raft.term(), lease.waitEnd());
+    return ends;
+  }
+
+  private long termBelow(long term) {
+    long logged = raft.log().lastNotAbove(term - 1, raft.log().lastIndex()).term();
+    // The committed entry may be in the snapshot only.
+    return Math.max(logged, raft.log().commitId().term());
   }
 
   /**

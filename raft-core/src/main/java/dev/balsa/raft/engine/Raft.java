@@ -364,7 +364,9 @@ public final class Raft {
       return;
     }
     foundings.onAdmitted(message);
-    predecessor.onAdmitted(message, membership().leaseReads());
+    if (membership().leaseReads().isOn()) {
+      predecessor.onAdmitted(message, membership(), log().termOf(log().commitIndex()));
+    }
     Dispatch.of(message.type()).dispatch(this, message);
   }
 

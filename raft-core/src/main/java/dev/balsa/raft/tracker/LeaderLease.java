@@ -68,6 +68,11 @@ public final class LeaderLease {
     return isWaiting;
   }
 
+  /** The reading at which the full wait ends. Valid after the first {@link #onClock}. */
+  public long waitEnd() {
+    return waitEndsAt;
+  }
+
   /** Takes a reading that is later than all inputs so far; returns whether it ends the wait. */
   public boolean onClock(long nowNanos, LeaseReads settings, boolean isReleased) {
     now = nowNanos;

@@ -1,32 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.tracker;
 
-import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.state.StateSink;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last leader that this member followed. If it has stepped down, as in a leadership transfer,
- * its successor need not wait for its lease. Nothing is stored, so a restarted member waits.
+ * The last leadership that this member has seen, its own included, and those before it back to the
+ * last known commit. A new leader need not wait for the lease of one that has stepped down, nor
+ * repeat a wait that it began in an earlier term. Nothing is stored, so a restarted member waits.
  */
 @NullMarked
 public final class Predecessor {
+  /** From this level on, a leader has no lease once it has appended the loss of its own vote. */
+  private static final int REMOVAL_LEVEL = 3;
+
+  private static final int MAX_TERMS = 256;
+
+  /** Null for this member, and before the first leader. */
   private @Nullable MemberId leader;
+
   private long term;
   private boolean hasSteppedDown;
+
+  /** If this member led the term: the clock reading at which all earlier leases have ended. */
+  private long ownWaitEnd;
+
+  private boolean isOwn;
+  private @Nullable Predecessor earlier;
 
   public Predecessor copy() {
     Predecessor copy = new Predecessor();
     copy.leader = leader;
     copy.term = term;
     copy.hasSteppedDown = hasSteppedDown;
+    copy.ownWaitEnd = ownWaitEnd;
+    copy.isOwn = isOwn;
+    copy.earlier = earlier == null ? null : earlier.copy();
     return copy;
   }
 
@@ -36,36 +54,95 @@ public final class Predecessor {
     }
     sink.put(term);
     sink.put(hasSteppedDown);
+    sink.put(ownWaitEnd);
+    sink.put(isOwn);
+    sink.put(earlier != null);
+    if (earlier != null) {
+      earlier.encodeState(sink);
+    }
   }
 
-  public void onAdmitted(Message message, LeaseReads settings) {
-    if (!settings.isOn()) {
-      // Later leaders go unrecorded from here on, and one of them may turn leases on.
-      leader = null;
-      hasSteppedDown = false;
-      return;
+  /** This member leads {@code ownTerm}, and its full wait ends at that clock reading. */
+  public void onLeading(long ownTerm, long waitEnd) {
+    if (ownTerm > term) {
+      push(null, ownTerm, waitEnd);
     }
+  }
+
+  private void push(@Nullable MemberId nextLeader, long nextTerm, long waitEnd) {
+    earlier = copy();
+    leader = nextLeader;
+    term = nextTerm;
+    isOwn = nextLeader == null;
+    // This member asks about its own term only from a later one.
+    hasSteppedDown = isOwn;
+    ownWaitEnd = waitEnd;
+    int count = 0;
+    for (Predecessor each = this; each != null; each = each.earlier) {
+      if (++count == MAX_TERMS) {
+        each.earlier = null;
+      }
+    }
+  }
+
+  /** Need not be called while leases are off: a leader that goes unrecorded is waited for. */
+  public void onAdmitted(Message message, Membership latest, long committedTerm) {
+    if (isFromLeader(message) && message.term() > term) {
+      push(message.route().from(), message.term(), 0);
+    }
+    for (Predecessor each = this; each != null; each = each.earlier) {
+      each.observe(message, latest);
+      if (each.term <= committedTerm) {
+        each.earlier = null;
+      }
+    }
+  }
+
+  private void observe(Message message, Membership latest) {
     MemberId sender = message.route().from();
-    if (message instanceof AppendEntries || message instanceof Heartbeat) {
-      leader = sender;
-      term = message.term();
-      hasSteppedDown = false;
+    if (hasRemovedItself(latest)) {
+      hasSteppedDown = true;
     } else if (sender.equals(leader) && message.term() > term) {
       // A pre-vote names a term that its sender has not entered.
       hasSteppedDown |=
-          message instanceof AppendEntriesResponse
+          isFromLeader(message)
+              || message instanceof AppendEntriesResponse
               || (message instanceof RequestVoteResponse vote && !vote.preVote());
     }
   }
 
+  private boolean hasRemovedItself(Membership latest) {
+    return leader != null
+        && latest.id().term() == term
+        && latest.featureLevel() >= REMOVAL_LEVEL
+        && !latest.isVoter(leader.id());
+  }
+
+  private static boolean isFromLeader(Message message) {
+    return message instanceof AppendEntries || message instanceof Heartbeat;
+  }
+
   /**
-   * Whether no earlier leader can hold a lease. For a leader that has not committed in its term. A
-   * lease needs a commit, so a later holder's entry would be in this log. It would have come in an
-   * append, which replaces {@link #leader}, or in a snapshot, which changes the committed term.
+   * Whether no leader of a term below {@code below} can hold a lease. For a leader that has not
+   * committed in its term. A lease needs a commit, so its holder has an entry in this log.
+   *
+   * @param termBelow the highest term in the log that is below the given one
    */
-  public boolean hasReleased(long committedTerm) {
+  public boolean hasReleased(
+      long below, LongUnaryOperator termBelow, long committedTerm, long nowNanos) {
+    long logged = termBelow.applyAsLong(below);
+    if (isOwn && logged <= term && nowNanos - ownWaitEnd >= 0) {
+      return true;
+    }
     // A leader that has committed has waited for the leases before its own.
-    boolean hasWaited = committedTerm == term;
+    boolean hasWaited =
+        logged <= term
+            && (committedTerm == term
+                || (earlier != null
+                    && earlier.hasReleased(term, termBelow, committedTerm, nowNanos)));
+    if (logged < term) {
+      return hasWaited;
+    }
     return hasSteppedDown && hasWaited;
   }
 }

@@ -264,4 +264,107 @@ class LeaseTest {
             List.of(entry),
             id.index() - 1));
   }
+
+  private void depose() {
+    node.receive(node.peer(4).asksForVoteByTransfer(node.term() + 1, EntryId.ZERO));
+  }
+
+  /** This peer leads the next term, and appends entries of these terms. */
+  private void follow(long leader, long... terms) {
+    node.receive(
+        node.peer(leader).appends(terms[terms.length - 1], node.status().last(), 0, terms));
+  }
+
+  private void assertWaitsUntil(long nanos) {
+    node.goOnWithCopy();
+    clock(nanos - 1);
+    assertThat(hasCommitted()).isFalse();
+    clock(nanos);
+    assertThat(hasCommitted()).isTrue();
+  }
+
+  @Test
+  void theWaitContinuesOverTermsWhoseLeadersHaveSteppedDown() {
+    elect(0);
+    depose();
+    elect(100);
+    follow(2, 4);
+    follow(3, 5);
+    elect(400);
+    assertWaitsUntil(500);
+  }
+
+  @Test
+  void aLeaderDoesNotWaitForItsOwnLease() {
+    leaseUntil800();
+    depose();
+    elect(501);
+    assertThat(hasCommitted()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSilentLeaderInBetweenRestartsTheWait(boolean wasSeen) {
+    elect(0);
+    if (wasSeen) {
+      follow(5, 2);
+      follow(2, 3);
+    } else {
+      follow(2, 2, 3);
+    }
+    elect(400);
+    depose();
+    elect(600);
+    assertWaitsUntil(900);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 5, true", "2, 5, false", "3, 4, false"})
+  void fromLevelThreeALeaderThatRemovedItselfIsNotWaitedFor(
+      int level, long removed, boolean commits) {
+    node.receive(node.peer(5).appends(1, EntryId.ZERO, 1, 1));
+    Membership next =
+        Changer.change(FIVE.withFeatureLevel(level), MembershipChange.none().remove(removed))
+            .membership();
+    Entry entry =
+        Entry.of(new EntryId(1, 2), EntryType.CONFIGURATION, MembershipCodec.encode(next));
+    node.receive(
+        new AppendEntries(node.peer(5).route(), 1, node.status().last(), List.of(entry), 2));
+    elect(0);
+    assertThat(hasCommitted()).isEqualTo(commits);
+  }
+
+  @Test
+  void aLeaseEndsWhenItsLeaderAppendsItsOwnRemoval() {
+    leaseUntil800();
+    RawNode copy = node.raw().copy();
+    assertThat(copy.proposeMembership(MembershipChange.none().remove(1)).isAccepted()).isTrue();
+    assertThat(copy.readLease()).isNull();
+  }
+
+  @Test
+  void onlyTheLast256LeadershipsAreRemembered() {
+    for (int nanos = 0; nanos < 300; nanos++) {
+      depose();
+      elect(nanos);
+    }
+    assertWaitsUntil(300 - 256 + 500);
+  }
+
+  @Test
+  void aLeaderThatLeftNoEntryIsNotWaitedFor() {
+    elect(0);
+    node.receive(node.peer(5).beats(2, EntryId.ZERO));
+    elect(400);
+    assertWaitsUntil(500);
+  }
+
+  @Test
+  void leadingALaterTermEndsTheLeaseOfAnEarlierOne() {
+    elect(0);
+    follow(5, 2);
+    node.receive(node.peer(5).beats(3, EntryId.ZERO));
+    elect(400);
+    assertWaitsUntil(500);
+  }
 }

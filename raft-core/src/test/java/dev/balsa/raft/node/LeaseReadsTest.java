@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.AppendEntriesResponse;
+import dev.balsa.raft.model.MembershipChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Lease reads through the public API. The lease outlasts an election. */
 class LeaseReadsTest {
@@ -200,5 +203,17 @@ class LeaseReadsTest {
     leader.node().close();
     cluster.tick(2);
     assertThat(write(follower, "a")).isCompleted();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void removingTheLeaderCostsNoWait(boolean isJoint) {
+    MembershipChange change = MembershipChange.none().remove(leader.id);
+    var removal =
+        leader.node().changeMembership(isJoint ? change.remove(cluster.follower().id) : change);
+    cluster.tickUntilDone(removal);
+    cluster.tickUntil(() -> cluster.leader().id != leader.id);
+
+    assertThat(write(cluster.leader(), "a")).isCompleted();
   }
 }

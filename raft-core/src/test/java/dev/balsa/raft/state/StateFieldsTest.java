@@ -10,6 +10,7 @@ import dev.balsa.raft.model.SnapshotFetch;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.testkit.TestNode;
 import dev.balsa.raft.trace.TraceSink;
+import dev.balsa.raft.tracker.Predecessor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayDeque;
@@ -43,6 +44,8 @@ class StateFieldsTest {
           TestNode.memberId(2),
           "SnapshotFetch",
           new SnapshotFetch(TestNode.memberId(2), SNAPSHOT),
+          "Predecessor",
+          new Predecessor(),
           "Compaction",
           new Persist.Compaction(SNAPSHOT, 1));
 
