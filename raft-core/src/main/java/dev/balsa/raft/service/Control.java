@@ -23,6 +23,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class Control implements MachineControl {
   private static final byte[] ROW = {SessionRows.CONTROL};
+  private static final int ROW_BYTES = Long.BYTES + Integer.BYTES;
   private static final Instant LATEST = Instant.ofEpochMilli(NO_DEADLINE - 1);
 
   /** In milliseconds since 1970, as of the entry that is being applied. */
@@ -33,6 +34,13 @@ final class Control implements MachineControl {
   final ShapeGate gate;
 
   private final TypedMachine<?, ?> machine;
+
+  /** Whether the deadline is checked before each command. The row then has one more byte. */
+  private boolean isExact;
+
+  /** Not replicated; saves a call of {@code nextDeadline} while the state has not changed. */
+  private boolean isNothingDue;
+
   private volatile long publishedTime;
   private volatile long publishedDeadline = NO_DEADLINE;
   private volatile int publishedVersion = 1;
@@ -60,6 +68,7 @@ final class Control implements MachineControl {
     machine.checks.load(rows);
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
+    isExact = row != null && row.length > ROW_BYTES;
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
     settings.load(rows, machine.schemaFingerprints());
   }
@@ -106,15 +115,40 @@ final class Control implements MachineControl {
   /** Advances the time, and returns the machine's deadline. */
   long applyWithoutTimer(Operation.Time entry) throws Exception {
     time = Math.max(time, Math.max(time + entry.elapsedMillis(), entry.floorMillis()));
+    isExact = entry.isExact();
+    isNothingDue = false;
     store();
     return nextDeadline();
   }
 
   void apply(Operation.Time entry) throws Exception {
-    long deadline = machine.skips.postpone(applyWithoutTimer(entry));
-    if (machine instanceof Timed timed && deadline <= time) {
-      timed.onTime(Instant.ofEpochMilli(time));
+    isNothingDue = !maybeFire(applyWithoutTimer(entry));
+  }
+
+  /** Commands share a time entry, and an earlier one may have set a deadline that is overdue. */
+  void beforeCommand() throws Exception {
+    if (isExact && !isNothingDue) {
+      maybeFire(nextDeadline());
     }
+    isNothingDue = false;
+  }
+
+  /**
+   * It may be {@code onTime} that failed. The next time entry finds out, and can be skipped too.
+   */
+  void onCommandSkipped() {
+    if (isExact) {
+      isExact = false;
+      store();
+    }
+  }
+
+  private boolean maybeFire(long deadline) throws Exception {
+    if (machine instanceof Timed timed && machine.skips.postpone(deadline) <= time) {
+      timed.onTime(Instant.ofEpochMilli(time));
+      return true;
+    }
+    return false;
   }
 
   private void setVersion(int version) throws IOException {
@@ -125,13 +159,14 @@ final class Control implements MachineControl {
               .formatted(version, supportedVersion()));
     }
     appliedVersion = version;
+    isNothingDue = false;
     settings.onVersion(version);
   }
 
   private void store() {
     machine.table.rows.put(
         ROW,
-        ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+        ByteBuffer.allocate(isExact ? ROW_BYTES + 1 : ROW_BYTES)
             .putLong(time)
             .putInt(appliedVersion)
             .array());
@@ -186,6 +221,11 @@ final class Control implements MachineControl {
   @Override
   public byte[] timeEntry(long elapsedMillis, long floorMillis) {
     return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis));
+  }
+
+  @Override
+  public byte[] exactTimeEntry(long elapsedMillis, long floorMillis) {
+    return Operation.CODEC.encode(new Operation.Time(elapsedMillis, floorMillis, true));
   }
 
   @Override

@@ -85,8 +85,15 @@ sealed interface Operation {
   /** As {@link Limits}, but a lower time to live expires nothing early. Needs feature level 2. */
   record RestampingLimits(SessionLimits limits) implements Operation {}
 
-  /** Advances the replicated time. Needs feature level 2. */
-  record Time(long elapsedMillis, long floorMillis) implements Operation {}
+  /**
+   * Advances the replicated time. Needs feature level 2, or 3 if {@code isExact}: the deadline is
+   * then checked before each following command.
+   */
+  record Time(long elapsedMillis, long floorMillis, boolean isExact) implements Operation {
+    Time(long elapsedMillis, long floorMillis) {
+      this(elapsedMillis, floorMillis, false);
+    }
+  }
 
   /** Raises the application version. Needs feature level 2. */
   record Version(int version) implements Operation {}
@@ -150,7 +157,7 @@ sealed interface Operation {
       out.writeByte(8);
       change.limits().write(out);
     } else if (operation instanceof Time time) {
-      out.writeByte(10);
+      out.writeByte(time.isExact() ? 15 : 10);
       out.writeLong(time.elapsedMillis());
       out.writeLong(time.floorMillis());
     } else if (operation instanceof Check check) {
@@ -211,7 +218,7 @@ sealed interface Operation {
       case 7 -> new Retry(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 8 -> new RestampingLimits(SessionLimits.read(in));
       case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
-      case 10 -> new Time(in.readLong(), in.readLong());
+      case 10, 15 -> new Time(in.readLong(), in.readLong(), kind == 15);
       case 11 -> new Version(in.readInt());
       case SETTINGS_KIND ->
           new Settings(

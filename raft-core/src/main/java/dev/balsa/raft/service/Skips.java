@@ -53,6 +53,7 @@ final class Skips<R> implements EntrySkipper {
     RejectedException skipped = RejectedException.skipped(index);
     Operation operation = decodeOrNull(skip.entry());
     if (operation instanceof Operation.Command command) {
+      control.onCommandSkipped();
       // Stored under its key or sequence number, so that a retry does not halt the group again.
       return table.applyCommand(
           command,

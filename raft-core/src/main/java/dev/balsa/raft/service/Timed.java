@@ -24,8 +24,8 @@ public interface Timed {
 
   /**
    * The earliest time at which {@link #onTime} has work; by default none. Derive it from the state,
-   * pending writes included. It is called for each time entry and after each batch, so keep it
-   * cheap.
+   * pending writes included. It is called for each time entry, between commands and after each
+   * batch, so keep it cheap.
    */
   default Optional<Instant> nextDeadline() throws Exception {
     return Optional.empty();
@@ -34,7 +34,8 @@ public interface Timed {
   /**
    * Called on every member once the time has reached {@link #nextDeadline}, before any command with
    * that time. It changes the state as a command does, and must remove the deadlines that it
-   * handles; one that stays due is called again for each time entry. An exception stops the group.
+   * handles; one that stays due is called again for each time entry and command. An exception stops
+   * the group.
    */
   default void onTime(Instant now) throws Exception {}
 }

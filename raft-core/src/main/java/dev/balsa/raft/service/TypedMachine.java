@@ -134,6 +134,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       return onUndecodable(index, e);
     }
     if (operation instanceof Operation.Command carrier) {
+      control.beforeCommand();
       return applyCommand(carrier, index);
     }
     if (operation instanceof Operation.Skip skip) {

@@ -40,6 +40,14 @@ public interface MachineControl {
    */
   byte[] timeEntry(long elapsedMillis, long floorMillis);
 
+  /**
+   * As {@link #timeEntry}, and has the deadline checked before each command up to the next time
+   * entry. Needs feature level 3. The default returns {@link #timeEntry}.
+   */
+  default byte[] exactTimeEntry(long elapsedMillis, long floorMillis) {
+    return timeEntry(elapsedMillis, floorMillis);
+  }
+
   /** The machine's half of the state check; by default it has none. */
   default Optional<CheckControl> checks() {
     return Optional.empty();

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
+import dev.balsa.raft.spi.SkipId;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -377,5 +379,25 @@ class StoredFormatTest {
     log.apply(new Operation.Time(1, 0));
     log.apply(new Operation.Time(1, 0));
     assertThat(second.total()).isEqualTo(1001);
+  }
+
+  @Test
+  void theDeadlineCheckBeforeCommandsSurvivesARestoreAndEndsAtASkip() throws IOException {
+    assertEntry(new Operation.Time(2, 3, true), "01 0f 0000000000000002 0000000000000003");
+    var first = new Fragile.WithTimer();
+    Log log = new Log(first);
+    Operation seven = new Operation.Plain(Codec.LONG.encode(7L));
+    log.apply(new Operation.Time(0, 1000, true));
+    log.apply(seven);
+    var saved = new ByteArrayOutputStream();
+    first.snapshot().writeTo(saved);
+    var second = new Fragile.WithTimer();
+    second.restore(new ByteArrayInputStream(saved.toByteArray()));
+    log.machine = second;
+
+    assertThatThrownBy(() -> log.apply(seven)).hasMessageContaining("broken timer");
+    log.apply(new Operation.Skip(false, new SkipId(1, 1, 3), Operation.CODEC.encode(seven)));
+    log.apply(seven);
+    assertThat(second.total()).isEqualTo(14);
   }
 }

@@ -185,4 +185,75 @@ class ReplicatedTimeTest {
     assertThat(hosts.node(1).status().membership().featureLevel())
         .isEqualTo(RaftHost.supportedFeatureLevel());
   }
+
+  @ParameterizedTest
+  @CsvSource({"1,early", "2,early", "1,late", "2,late", "1,restarted", "2,restarted"})
+  void idleTimeSurvivesTheLeaderBesideASlowClock(long offset, String setBack) {
+    hosts.begin();
+    long old = hosts.leader();
+    long slow = (old + offset - 1) % 3 + 1;
+    hosts.wallErrors.put(slow, setBack.equals("early") ? -YEAR : 0);
+    hosts.propose(old, new Leases.Add(1));
+    hosts.run(20_000);
+    hosts.wallErrors.put(slow, -YEAR);
+    if (setBack.equals("restarted")) {
+      hosts.restart(slow);
+    }
+    hosts.run(10_000);
+    hosts.crash(old);
+    long leader = hosts.leader();
+
+    long start = hosts.propose(leader, new Leases.Grant(15_000));
+    assertThat(start).isBetween(hosts.trueTime() - 200, hosts.trueTime());
+    hosts.start(old);
+    hosts.run(14_500);
+    assertThat(fired(leader)).isEmpty();
+    hosts.run(1_000);
+    assertThat(fired(leader)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"transfer,4", "rolling,4", "outage,8"})
+  void aDeadlineFiresAlthoughAllClocksAreSlowAndLeadersChange(String change, int rounds) {
+    hosts.begin();
+    hosts.propose(1, new Leases.Grant(15_000));
+    FIRST.forEach(id -> hosts.wallErrors.put(id, -YEAR));
+    long end = hosts.trueTime() + 15_000;
+    for (int round = 0; round < rounds; round++) {
+      hosts.run(4_000);
+      long leader = hosts.leader();
+      assertThat(hosts.trueTime() >= end || fired(leader).isEmpty()).isTrue();
+      switch (change) {
+        case "transfer" -> hosts.await(hosts.node(leader).transferLeadership(leader % 3 + 1));
+        case "rolling" -> hosts.restart(round % 3 + 1);
+        default -> LongStream.rangeClosed(1, 3).forEach(hosts::restart);
+      }
+      hosts.leader();
+    }
+    assertThat(fired(hosts.leader())).hasSize(1);
+  }
+
+  @Test
+  void aJumpOfAllMonotonicClocksIsIgnored() {
+    hosts.begin();
+    assertTrueTime(1);
+    hosts.run(30_000);
+    FIRST.forEach(id -> hosts.monotonicErrors.put(id, YEAR));
+    hosts.run(3_000);
+    assertTrueTime(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3,0,20", "3,-1000,20", "2,-1000,1"})
+  void fromLevelThreeAnOverdueDeadlineFiresBeforeTheNextCommand(int level, long millis, int calls) {
+    hosts.featureLevel = level;
+    hosts.begin();
+    var client = hosts.on(hosts.leader()).client(SHARD);
+    LongStream.range(0, 20)
+        .mapToObj(i -> client.propose(new Leases.Grant(millis)))
+        .toList()
+        .forEach(hosts::await);
+    hosts.run(500);
+    assertThat(fired(1)).hasSize(calls).isEqualTo(fired(2)).isEqualTo(fired(3));
+  }
 }

@@ -14,6 +14,8 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -31,7 +33,12 @@ public final class MemberPolls implements GroupPart {
   private final MachineControl control;
   private final Map<RequestId, Poll> open = new ConcurrentHashMap<>();
 
-  /** {@code offsetMillis} is the member's wall clock minus this host's monotonic clock. */
+  /** The time that this member reports, and what receives the time in a peer's question. */
+  LongSupplier time;
+
+  LongConsumer onQuestion = millis -> {};
+
+  /** {@code offsetMillis} is the member's time minus this host's monotonic clock. */
   public record Answer(long offsetMillis, int supportedVersion) {}
 
   /**
@@ -69,6 +76,7 @@ public final class MemberPolls implements GroupPart {
     this.context = context;
     this.core = core;
     this.control = control;
+    this.time = context.clock::epochMillis;
   }
 
   /** For any thread. */
@@ -78,11 +86,19 @@ public final class MemberPolls implements GroupPart {
 
   /** A poll that has asked no peer yet, and must be closed. For any thread. */
   public Poll open() {
+    return open(context.clock.epochMillis());
+  }
+
+  Poll open(long ownMillis) {
     Poll poll = new Poll();
-    poll.record(
-        context.identity.member().id(), context.clock.epochMillis(), control.supportedVersion());
+    poll.record(context.identity.member().id(), ownMillis, control.supportedVersion());
     open.put(poll.id, poll);
     return poll;
+  }
+
+  /** Shows a peer this member's time. The answer is ignored. */
+  void announce(Status status, MemberId to) {
+    send(status, to, new Poll().id, false);
   }
 
   long monotonicMillis() {
@@ -98,6 +114,7 @@ public final class MemberPolls implements GroupPart {
     MemberId sender = received.route().from();
     if (!received.isAnswer()) {
       send(status, sender, received.request(), true);
+      onQuestion.accept(received.epochMillis());
       return true;
     }
     Poll poll = open.get(received.request());
@@ -113,11 +130,7 @@ public final class MemberPolls implements GroupPart {
     context.transport.send(
         status.group(),
         new MemberPoll(
-            Route.of(status, to),
-            id,
-            isAnswer,
-            context.clock.epochMillis(),
-            control.supportedVersion()));
+            Route.of(status, to), id, isAnswer, time.getAsLong(), control.supportedVersion()));
     context.transport.flush();
   }
 }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What a leader knows of the time during one term: how much has elapsed on its monotonic clock, and
- * a floor that the wall clocks of a quorum have reached. All times are milliseconds.
+ * a floor that the {@link MemberTime} of a quorum has reached. All times are milliseconds.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
@@ -28,10 +28,10 @@ final class QuorumClock {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** Clocks that differ by no more than this agree. */
-  private static final long TOLERANCE = 1_000;
+  static final long TOLERANCE = 1_000;
 
   /** A difference that a delayed answer does not explain. */
-  private static final long WARN_ABOVE = 60_000;
+  static final long WARN_ABOVE = 60_000;
 
   static final long POLL_INTERVAL = 10_000;
   private static final long UNKNOWN = Long.MIN_VALUE;
@@ -75,7 +75,7 @@ final class QuorumClock {
             poll.answers.keySet());
       }
       close();
-      poll = polls.open();
+      poll = polls.open(polls.time.getAsLong());
       polledAt = monotonic;
       answersSeen = 0;
     }

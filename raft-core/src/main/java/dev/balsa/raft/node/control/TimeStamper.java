@@ -4,6 +4,7 @@ package dev.balsa.raft.node.control;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * On the leader, appends a time entry before each batch of commands, at most one per millisecond,
- * and when the state machine's deadline is due. A group with neither does nothing.
+ * and when the state machine's deadline is due. A group with neither gets one only if clocks
+ * disagree: see {@link #onStatus}.
  *
  * <p><b>Threads.</b> The loop's alone.
  */
@@ -40,6 +42,7 @@ public final class TimeStamper implements GroupPart {
   private final GroupCore core;
   private final MemberPolls polls;
   private final MachineControl control;
+  private final MemberTime time;
   private final Runnable wake;
   private final Runnable releaseProposals;
 
@@ -63,6 +66,15 @@ public final class TimeStamper implements GroupPart {
 
   private long deadlineTick = NEVER;
 
+  /** The elapsed time that this term's entries have recorded, in milliseconds. */
+  private long recordedMillis;
+
+  private long announcedTerm;
+  private boolean isStampWanted;
+
+  /** Stays true while a later configuration is uncommitted. */
+  private boolean hasLevelThree;
+
   public TimeStamper(
       HostContext context,
       GroupHandle group,
@@ -77,7 +89,30 @@ public final class TimeStamper implements GroupPart {
     this.control = polls.control();
     this.wake = wake;
     this.releaseProposals = releaseProposals;
+    this.time = new MemberTime(context, group, polls);
+    polls.time = time::read;
+    polls.onQuestion =
+        millis -> isStampWanted |= Math.abs(millis - time.read()) > QuorumClock.TOLERANCE;
     core.beforeProposal(this::beforeProposal);
+  }
+
+  /**
+   * Shows each leader this member's time. A member that has just started knows nothing of the idle
+   * time before, so if its wall clock is slow it needs a fresh time entry.
+   */
+  @Override
+  public void onStatus(Status status) {
+    time.observe();
+    hasLevelThree = hasLevelThree || MemberQueries.isAvailable(status);
+    if (announcedTerm != status.hardState().term()
+        && status.role() != RoleType.LEADER
+        && hasLevel(status)) {
+      Member leader = status.membership().member(status.leader());
+      if (leader != null) {
+        announcedTerm = status.hardState().term();
+        polls.announce(status, leader.memberId());
+      }
+    }
   }
 
   private @Nullable Refusal beforeProposal() {
@@ -148,13 +183,14 @@ public final class TimeStamper implements GroupPart {
       releaseProposals.run();
     }
     deadlineTick =
-        control.deadlineMillis() == MachineControl.NO_DEADLINE
+        control.deadlineMillis() == MachineControl.NO_DEADLINE && !isStampWanted
             ? NEVER
             : checkDeadline(core.status());
   }
 
   /** Appends a time entry if the deadline has passed. Returns the tick of the next check. */
   private long checkDeadline(Status status) {
+    isStampWanted &= status.role() == RoleType.LEADER;
     // Until the last time entry is applied, the machine's time does not match the clock.
     if (status.role() != RoleType.LEADER
         || !hasLevel(status)
@@ -167,6 +203,13 @@ public final class TimeStamper implements GroupPart {
     }
     long left =
         control.deadlineMillis() - Math.max(control.nowMillis() + known.elapsed(), known.floor());
+    if (isStampWanted) {
+      left = 0;
+    } else if (time.isWallBehind()) {
+      // Slow clocks cannot make up for a restart of a majority. Entries at doubling intervals keep
+      // half of each term.
+      left = Math.min(left, Math.max(QuorumClock.TOLERANCE, recordedMillis) - known.elapsed());
+    }
     // Once per tick, so that a deadline that the machine never clears cannot flood the log.
     if (left <= 0 && stampTick != group.ticks()) {
       wake.run();
@@ -206,6 +249,7 @@ public final class TimeStamper implements GroupPart {
       stop();
       term = status.hardState().term();
       stampIndex = 0;
+      recordedMillis = 0;
       clock = new QuorumClock(context, polls);
     }
     return clock;
@@ -215,9 +259,14 @@ public final class TimeStamper implements GroupPart {
     if (stampIndex != 0 && known.elapsed() == 0 && known.floor() <= stampFloor) {
       return null;
     }
-    ProposeResult result =
-        core.proposeUnchecked(List.of(control.timeEntry(known.elapsed(), known.floor())));
+    byte[] entry =
+        hasLevelThree
+            ? control.exactTimeEntry(known.elapsed(), known.floor())
+            : control.timeEntry(known.elapsed(), known.floor());
+    ProposeResult result = core.proposeUnchecked(List.of(entry));
     if (result.isAccepted()) {
+      isStampWanted = false;
+      recordedMillis += known.elapsed();
       known.onStamped();
       stampIndex = result.first().index();
       stampFloor = known.floor();

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The time that one member reports: its wall clock or, if that is behind, the replicated time plus
+ * what has elapsed here since that last changed. The log of an idle group does not record elapsed
+ * time, so slow wall clocks would otherwise lose it with the leader. All times are milliseconds.
+ *
+ * <p><b>Threads.</b> The loop's alone.
+ */
+@NullMarked
+final class MemberTime {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  private final HostContext context;
+  private final GroupHandle group;
+  private final MemberPolls polls;
+
+  /** The replicated time, 0 before the first time entry, and the local clocks when it was seen. */
+  private long replicated;
+
+  private long monotonic;
+  private long wall;
+  private long tick;
+  private boolean hasWarned;
+
+  MemberTime(HostContext context, GroupHandle group, MemberPolls polls) {
+    this.context = context;
+    this.group = group;
+    this.polls = polls;
+  }
+
+  /** To be called soon after entries are applied. A late call only makes {@link #read} earlier. */
+  void observe() {
+    long applied = polls.control().nowMillis();
+    if (applied != replicated) {
+      replicated = applied;
+      monotonic = polls.monotonicMillis();
+      wall = context.clock.epochMillis();
+      tick = group.ticks();
+    }
+  }
+
+  long read() {
+    long now = context.clock.epochMillis();
+    return now + lagOf(now);
+  }
+
+  boolean isWallBehind() {
+    return lagOf(context.clock.epochMillis()) > 0;
+  }
+
+  private long lagOf(long now) {
+    observe();
+    // A jump of the monotonic clock must not count. Neither the wall clock nor the ticks follow it.
+    long ticked = context.options.tick().multipliedBy(group.ticks() - tick).toMillis();
+    long elapsed = Math.min(polls.monotonicMillis() - monotonic, Math.max(now - wall, ticked));
+    long lag = replicated == 0 ? 0 : replicated + elapsed - now;
+    if (lag > QuorumClock.WARN_ABOVE && !hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "group {}: the wall clock of member {} is {} s behind the replicated time (limit {} s); synchronize the clocks",
+          group.id(),
+          MemberId.text(context.identity.member().id()),
+          lag / 1000,
+          QuorumClock.WARN_ABOVE / 1000);
+    }
+    return lag > QuorumClock.TOLERANCE ? lag : 0;
+  }
+}
