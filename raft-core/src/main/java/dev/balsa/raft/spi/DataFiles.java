@@ -2,16 +2,23 @@
 package dev.balsa.raft.spi;
 
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLockInterruptionException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -141,5 +148,40 @@ public final class DataFiles {
       WindowsFiles.clearReadOnly(path);
     }
     Files.delete(path);
+  }
+
+  /**
+   * Whether this failure or one of its causes reports an interrupt, or a channel that was closed.
+   * Such a failure says nothing about the file or the disk.
+   */
+  public static boolean isInterrupt(Throwable failure) {
+    // A chain of causes can be a cycle.
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(32)
+        .anyMatch(
+            cause ->
+                cause instanceof ClosedChannelException
+                    || cause instanceof FileLockInterruptionException
+                    || cause instanceof InterruptedIOException
+                    || cause instanceof InterruptedException);
+  }
+
+  /**
+   * A value that is equal for as long as this path leads to the same file or directory. Where the
+   * system has none, as on Windows, it is the path.
+   *
+   * @throws NoSuchFileException if the path leads nowhere
+   */
+  public static Object keyOf(Path path) throws IOException {
+    return Objects.requireNonNullElse(
+        Files.readAttributes(path, BasicFileAttributes.class).fileKey(), path);
+  }
+
+  /**
+   * Whether a data directory with an entry of this name still counts as empty: {@code lost+found},
+   * or a hidden name such as {@code .keep} or {@code .snapshot}.
+   */
+  public static boolean isIgnoredName(String name) {
+    return name.equals("lost+found") || name.startsWith(".");
   }
 }

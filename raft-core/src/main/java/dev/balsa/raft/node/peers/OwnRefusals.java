@@ -135,7 +135,7 @@ final class OwnRefusals {
                   !belongs() && !hasCompany && !isOnlyVoter(),
                   "it belongs to another cluster than "
                       + Long.toHexString(context.identity.clusterId())
-                      + "; give this member the directory and the addresses of one cluster"
+                      + "; give this member the directory and the addresses of one cluster, or restore all members from the same backup"
                       + (belongs() ? "" : ". It founds a group only when all founders accept it"));
           case ALREADY_CONNECTED ->
               stopOrLog(

@@ -23,9 +23,6 @@ public final class DataDirectory {
   public static final String SNAPSHOTS = "snapshots";
   public static final String LOCK = "lock";
 
-  /** Found at the root of a mounted file system, and nobody's data. */
-  private static final String LOST_AND_FOUND = "lost+found";
-
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
   private DataDirectory() {}
@@ -47,7 +44,7 @@ public final class DataDirectory {
           null);
     }
     for (String name : names) {
-      if (!name.equals(LOCK) && !name.equals(LOST_AND_FOUND) && !Spares.isSpareName(name)) {
+      if (!name.equals(LOCK) && !DataFiles.isIgnoredName(name) && !Spares.isSpareName(name)) {
         throw new WalException(
             config.directory()
                 + " is not empty and not a log: it holds "

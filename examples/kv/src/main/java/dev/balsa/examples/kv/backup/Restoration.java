@@ -5,6 +5,7 @@ import dev.balsa.examples.kv.machine.Backup;
 import dev.balsa.examples.kv.machine.MachineSnapshot;
 import dev.balsa.examples.kv.server.InitialCluster;
 import dev.balsa.examples.kv.server.KvMember;
+import dev.balsa.examples.kv.settings.Volume;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.spi.DataFiles;
@@ -16,17 +17,19 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
+import java.util.zip.CRC32;
+import java.util.zip.CheckedInputStream;
 
 /**
  * Makes a data directory of a backup: that of a member of a new cluster, whose log begins with the
  * saved state as a snapshot. Whoever joins later gets it from there, like any other.
  *
- * <p>All first members have to be made of the same backup. They begin at the same entry of the log,
- * and nobody could tell that it stands for different things.
+ * <p>All first members have to be made of the same backup. Its checksum is part of the cluster id.
  */
 final class Restoration {
   /**
@@ -66,9 +69,14 @@ final class Restoration {
    * @throws IOException saying what is in the way, or wrong with the backup
    */
   long run() throws IOException {
-    if (Files.exists(directory)) {
-      throw new IOException(
-          directory + " exists already; give a directory that does not (--data-dir)");
+    for (Path entry : Volume.contents(directory)) {
+      if (!entry.endsWith(Volume.RESTORING)) {
+        throw new IOException(
+            directory
+                + " exists already and holds "
+                + entry.getFileName()
+                + "; give an empty or new directory (--data-dir)");
+      }
     }
     Source source;
     try {
@@ -78,21 +86,46 @@ final class Restoration {
     }
     // Under another name until it is whole: a member started on a part of it would found an empty
     // cluster.
-    Path unfinished = directory.resolveSibling(directory.getFileName() + ".restoring");
+    boolean exists = Files.exists(directory);
+    Path unfinished =
+        exists
+            ? directory.resolve(Volume.RESTORING)
+            : directory.resolveSibling(directory.getFileName() + ".restoring");
     delete(unfinished);
+    long revision;
     try {
-      long revision = make(unfinished, source);
-      DataFiles.rename(unfinished, directory);
-      DataFiles.syncDirectory(directory.getParent());
-      return revision;
-    } finally {
+      revision = make(unfinished, source);
+    } catch (IOException | RuntimeException | Error e) {
       delete(unfinished);
+      throw e;
     }
+    if (exists) {
+      for (Path entry : Volume.contents(unfinished)) {
+        DataFiles.rename(entry, directory.resolve(entry.getFileName()));
+      }
+      DataFiles.syncDirectory(directory);
+      Files.delete(unfinished);
+    } else {
+      DataFiles.rename(unfinished, directory);
+    }
+    DataFiles.syncDirectory(unfinished.getParent());
+    return revision;
+  }
+
+  /** Of all that decides the restored state. Not CRC-32C: an exported log embeds that sum. */
+  private int checksum() throws IOException {
+    CRC32 sum = new CRC32();
+    try (InputStream in = new CheckedInputStream(Files.newInputStream(file), sum)) {
+      in.transferTo(OutputStream.nullOutputStream());
+    }
+    sum.update(ByteBuffer.allocate(Long.BYTES).putLong(bump.amount()).array());
+    return (int) sum.getValue();
   }
 
   private long make(Path unfinished, Source source) throws IOException {
     SnapshotMetadata snapshot = new SnapshotMetadata(BEGINNING, cluster.members().membership());
-    try (Wal wal = Wal.openOrFormat(unfinished, cluster.clusterId(), cluster.memberId())) {
+    try (Wal wal =
+        Wal.openOrFormat(unfinished, cluster.restoredClusterId(checksum()), cluster.memberId())) {
       long revision;
       try (SnapshotStore.Sink state = wal.snapshots().create(KvMember.GROUP, snapshot)) {
         try {

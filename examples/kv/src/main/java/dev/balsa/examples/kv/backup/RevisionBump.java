@@ -54,6 +54,10 @@ final class RevisionBump {
     }
   }
 
+  long amount() {
+    return amount;
+  }
+
   boolean isWanted() {
     return amount > 0;
   }

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.rejoin;
 
+import dev.balsa.examples.kv.settings.Volume;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.wal.LogInspector;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
+import dev.balsa.raft.wal.fs.FileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -29,11 +34,8 @@ final class LostDirectory {
 
   /** Whether there is something to be moved aside. */
   boolean holdsSomething() throws RejoinException {
-    if (!Files.exists(directory)) {
-      return false;
-    }
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.findAny().isPresent();
+    try {
+      return !Volume.contents(directory).isEmpty();
     } catch (IOException e) {
       throw new RejoinException("cannot look into " + directory + ": " + e, e);
     }
@@ -76,12 +78,34 @@ final class LostDirectory {
   }
 
   private Path refuge(int number) {
-    return directory.resolveSibling(directory.getFileName() + ".damaged-" + number);
+    String suffix = ".damaged-" + number;
+    try {
+      if (Volume.isReplaceable(directory)) {
+        return directory.resolveSibling(directory.getFileName() + suffix);
+      }
+    } catch (IOException e) {
+      // Some containers hide their mounts. Staying in place is always possible.
+    }
+    return directory.resolve(suffix);
   }
 
   void moveTo(Path refuge) throws RejoinException {
     try {
-      Files.move(directory, refuge);
+      if (!refuge.startsWith(directory)) {
+        Files.move(directory, refuge);
+        return;
+      }
+      DataFiles.createPrivateDirectories(refuge);
+      // Segments first and snapshots last: what a crash leaves is still recognized as a lost log.
+      List<Path> entries = new ArrayList<>(Volume.contents(directory));
+      entries.sort(
+          Comparator.comparing((Path entry) -> !entry.toString().endsWith(".wal"))
+              .thenComparing(entry -> entry.endsWith("snapshots")));
+      for (Path entry : entries) {
+        Files.move(entry, refuge.resolve(entry.getFileName()));
+      }
+      DataFiles.syncDirectory(refuge);
+      DataFiles.syncDirectory(directory);
     } catch (IOException e) {
       throw new RejoinException(
           "cannot move "
@@ -90,8 +114,7 @@ final class LostDirectory {
               + refuge
               + " ("
               + e
-              + "); nothing was changed. If a file system is mounted there, or its parent is not"
-              + " writable, move what is in it elsewhere by hand, and run this again",
+              + "); the cluster was not changed. Move what is in it elsewhere by hand, and run this again",
           e);
     }
   }
@@ -105,8 +128,12 @@ final class LostDirectory {
   void makeAnew(long clusterId, long memberId, Path old) throws RejoinException {
     try {
       Wal.in(directory).format(clusterId, memberId);
-      if (old != null) {
+      if (old != null && !old.startsWith(directory)) {
         copyOwner(old);
+      } else {
+        for (Path made : Volume.contents(directory)) {
+          FileSystem.real().copyOwner(directory, made);
+        }
       }
     } catch (IOException | UnsupportedOperationException e) {
       throw new RejoinException(

@@ -29,6 +29,7 @@ import picocli.CommandLine.ParameterException;
       "  1. looks whether the directory cannot be used, and the other members have a quorum without"
           + " this one;",
       "  2. moves the directory aside, to DIR.damaged-1 (or -2, ...): nothing is deleted;",
+      "     a link or a mount point stays, and its files go to DIR/.damaged-1;",
       "  3. removes the member from the cluster, and adds it again under a new id, with the same"
           + " peer URLs;",
       "  4. makes DIR the empty data directory of the new member.",

@@ -3,6 +3,7 @@ package dev.balsa.examples.kv.server;
 
 import dev.balsa.examples.kv.server.membership.PeerUrls;
 import dev.balsa.examples.kv.server.membership.Survey;
+import dev.balsa.examples.kv.settings.Volume;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -105,6 +106,10 @@ final class DataDirectory {
         throw new IOException(
             "it holds etcd's data; save a snapshot with 'etcdctl snapshot save', and restore that into another directory with 'balsa-kv snapshot restore'");
       }
+      if (Files.exists(directory.resolve(Volume.RESTORING))) {
+        throw new IOException(
+            "a restore into it has not finished; run 'balsa-kv snapshot restore' again");
+      }
       ForcedCluster forced = new ForcedCluster(config, log);
       forced.maybeForce();
       Wal wal = openOrFormat(directory);
@@ -131,7 +136,15 @@ final class DataDirectory {
       long id = new Survey.Findings(cluster, 0, 0).idAt(config.cluster().address());
       return Wal.openOrFormat(log, cluster.clusterId(), id, new SecureRandom());
     }
-    return Wal.openOrFormat(log, config.cluster().clusterId(), ownId(), new SecureRandom());
+    Survey.Findings others = survey.ask(config.cluster().otherAddresses());
+    // Only its running members know the id of a restored cluster.
+    long clusterId =
+        isDescribed(others) ? others.agreed().clusterId() : config.cluster().clusterId();
+    return Wal.openOrFormat(log, clusterId, ownId(others), new SecureRandom());
+  }
+
+  private boolean isDescribed(Survey.Findings others) {
+    return others.agreed() != null && config.cluster().describes(others.agreed().clusterId());
   }
 
   // ---------------------------------------------------------------- a full directory
@@ -139,7 +152,7 @@ final class DataDirectory {
   private Wal openOwn(Path directory) throws IOException, StartException {
     Wal wal = openOrReplace();
     // After an offline recovery the flags may well describe the former cluster.
-    boolean isRecovered = wal.formerClusterIds().contains(config.cluster().clusterId());
+    boolean isRecovered = wal.formerClusterIds().stream().anyMatch(config.cluster()::describes);
     String problem =
         config.isClusterStated() && !config.isJoining() && !isRecovered
             ? foreign(wal.identity())
@@ -165,8 +178,7 @@ final class DataDirectory {
       // No intact file names the member, but a running cluster knows who belongs at this address.
       Survey.Findings others = survey.ask(config.cluster().otherAddresses());
       long id = others.idAt(config.cluster().address());
-      if (id == 0
-          || (!config.isJoining() && others.agreed().clusterId() != config.cluster().clusterId())) {
+      if (id == 0 || (!config.isJoining() && !isDescribed(others))) {
         throw e;
       }
       return Wal.openOrReplace(log, others.agreed().clusterId(), id);
@@ -202,16 +214,15 @@ final class DataDirectory {
    * they describe is running and expects this member: its clients would get another's data.
    */
   private String foreign(LogIdentity identity) {
-    if (identity.clusterId() != config.cluster().clusterId()) {
+    if (!config.cluster().describes(identity.clusterId())) {
       Survey.Findings others = survey.ask(config.cluster().otherAddresses());
-      if (others.idAt(config.cluster().address()) == 0
-          || others.agreed().clusterId() != config.cluster().clusterId()) {
+      if (others.idAt(config.cluster().address()) == 0 || !isDescribed(others)) {
         return null;
       }
       return "it belongs to cluster "
           + Long.toHexString(identity.clusterId())
           + ", and the flags describe cluster "
-          + Long.toHexString(config.cluster().clusterId())
+          + Long.toHexString(others.agreed().clusterId())
           + ", which is running and has a member at this address; point this member to its own"
           + " directory, or remove --initial-cluster";
     }
@@ -272,12 +283,9 @@ final class DataDirectory {
    * A member that begins its cluster finds nobody, or others that begin it too, and know it. If the
    * others have replaced it, repair continues under its successor's id.
    */
-  private long ownId() throws StartException {
-    Survey.Findings others = survey.ask(config.cluster().otherAddresses());
-    Introduction cluster = others.agreed();
-    if (cluster != null
-        && cluster.clusterId() == config.cluster().clusterId()
-        && !cluster.addresses().containsKey(config.cluster().memberId())) {
+  private long ownId(Survey.Findings others) throws StartException {
+    if (isDescribed(others)
+        && !others.agreed().addresses().containsKey(config.cluster().memberId())) {
       long successor = others.idAt(config.cluster().address());
       if (successor != 0 && config.options().autoRepair()) {
         return successor;

@@ -106,4 +106,19 @@ public record InitialCluster(String self, SortedMap<String, List<String>> peerUr
     }
     return written.clusterId(token);
   }
+
+  /**
+   * The id of their cluster if it begins with a backup of this checksum. Members that were restored
+   * from different backups have different data at the same log index, and must refuse each other.
+   */
+  public long restoredClusterId(int backupChecksum) {
+    return peerUrls.size() == 1
+        ? clusterId()
+        : clusterId() ^ Integer.toUnsignedLong(backupChecksum);
+  }
+
+  /** Whether this is the id of their cluster, restored from any backup or from none. */
+  boolean describes(long id) {
+    return (id ^ clusterId()) >>> Integer.SIZE == 0;
+  }
 }

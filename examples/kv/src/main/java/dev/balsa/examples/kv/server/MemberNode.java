@@ -37,7 +37,7 @@ final class MemberNode {
       long memberId = wal.identity().member().id();
       RaftNodeBuilder<Result> builder = RaftNode.builder();
       if (config.isJoining()
-          || wal.identity().clusterId() != config.cluster().clusterId()
+          || !config.cluster().describes(wal.identity().clusterId())
           || !config.cluster().ids().containsValue(memberId)) {
         // Matters only until its log says who the members are.
         builder.join(config.cluster().otherAddresses().toArray(String[]::new));

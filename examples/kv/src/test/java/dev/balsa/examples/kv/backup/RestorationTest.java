@@ -2,6 +2,7 @@
 package dev.balsa.examples.kv.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.examples.kv.conformance.OurMembers;
@@ -40,7 +41,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** From a cluster into a file, and from there into another one: real logs, real sockets. */
 @Timeout(120)
@@ -215,5 +220,67 @@ class RestorationTest {
     assertThat(restore(file, List.of("--initial-cluster=x"))).isEqualTo(2);
     assertThat(directory.resolve("fresh/member-1")).doesNotExist();
     assertThat(directory.resolve("fresh/member-1.restoring")).doesNotExist();
+  }
+
+  /** Two backups, with one key and with two. */
+  private List<Path> backups() throws IOException {
+    OurMembers old = cluster("old", 1);
+    old.startAll();
+    for (String key : List.of("a", "b")) {
+      put(to(old, 1), key, "1", 0);
+      save(to(old, 1), directory.resolve(key));
+    }
+    return List.of(directory.resolve("a"), directory.resolve("b"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMemberWithAnotherBackupOrRevisionIsRefusedAndCanStartEmpty(boolean isBumped)
+      throws IOException {
+    List<Path> files = backups();
+    OurMembers fresh = cluster("fresh", 3);
+    for (int member = 2; member <= 3; member++) {
+      assertThat(restore(files.get(0), fresh.identity(member))).isZero();
+      fresh.start(member, "new");
+    }
+    put(to(fresh, 2), "c", "1", 0);
+    List<String> flags = new ArrayList<>(fresh.identity(1));
+    flags.addAll(isBumped ? List.of("--bump-revision=5", "--mark-compacted") : List.of());
+    assertThat(restore(files.get(isBumped ? 0 : 1), flags)).isZero();
+
+    assertThatThrownBy(
+            () -> {
+              fresh.start(1, "new");
+              fresh.terminated(1).get(30, TimeUnit.SECONDS);
+            })
+        .hasMessageContaining("same backup");
+
+    fresh.stop(1);
+    Files.move(directory.resolve("fresh/member-1"), directory.resolve("refused"));
+    fresh.start(1, "new");
+    assertThat(all(to(fresh, 1)).getKvsList()).isEqualTo(all(to(fresh, 2)).getKvsList()).hasSize(2);
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void restoresThroughALinkIntoAVolumeAndRepeatsAnUnfinishedRestore() throws IOException {
+    Path file = backups().get(1);
+    OurMembers fresh = cluster("fresh", 1);
+    Path volume = directory.resolve("volume");
+    Path link =
+        Files.createSymbolicLink(
+            Files.createDirectory(directory.resolve("fresh")).resolve("member-1"), volume);
+    assertThat(restore(file, fresh.identity(1))).as("the volume is not mounted").isEqualTo(1);
+    Files.createDirectories(volume.resolve("lost+found"));
+    Files.createFile(volume.resolve(".keep"));
+    Files.createDirectory(volume.resolve("restoring"));
+    assertThatThrownBy(fresh::startAll).hasMessageContaining("has not finished");
+
+    assertThat(restore(file, fresh.identity(1))).isZero();
+    fresh.startAll();
+
+    assertThat(all(to(fresh, 1)).getKvsList()).hasSize(2);
+    assertThat(link).isSymbolicLink();
+    assertThat(volume.resolve(".keep")).exists();
   }
 }
