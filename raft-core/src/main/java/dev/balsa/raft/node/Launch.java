@@ -6,10 +6,12 @@ import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.peers.Seeds;
 import dev.balsa.raft.node.threads.HostThreads;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -78,7 +80,18 @@ final class Launch {
     try {
       return steps.run();
     } catch (Throwable e) {
+      // With the flag set, the log could not record a clean stop.
+      boolean isInterrupted = Thread.interrupted();
       closeAll(e);
+      if (isInterrupted) {
+        Thread.currentThread().interrupt();
+        if (DataFiles.isInterrupt(e) && !(e instanceof InterruptedIOException)) {
+          IOException plain =
+              new InterruptedIOException("the start was interrupted; start the member again");
+          plain.initCause(e);
+          throw plain;
+        }
+      }
       throw e;
     }
   }

@@ -283,6 +283,17 @@ public interface LogEngine extends AutoCloseable {
   }
 
   /**
+   * Checks that the next start would find the files that this engine has open. The log worker calls
+   * it before its work, at most every 100 ms, and every 5 s while idle.
+   *
+   * @return whether to call it again; by default false
+   * @throws IOException if they were deleted or replaced, which stops the host
+   */
+  default boolean checkFilesInPlace() throws IOException {
+    return false;
+  }
+
+  /**
    * Removes and returns what was found or repaired since the last call, or while opening, oldest
    * first. The engine has logged each, and keeps a bounded number. Cheap; for any thread.
    */

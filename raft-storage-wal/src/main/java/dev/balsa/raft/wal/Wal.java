@@ -39,6 +39,7 @@ import dev.balsa.raft.wal.segment.SegmentUsage;
 import dev.balsa.raft.wal.segment.SegmentWriter;
 import dev.balsa.raft.wal.segment.Spares;
 import dev.balsa.raft.wal.segment.StateFile;
+import dev.balsa.raft.wal.segment.WatchedPath;
 import dev.balsa.raft.wal.segment.WriteSpace;
 import dev.balsa.raft.wal.snapshot.SnapshotFiles;
 import dev.balsa.raft.wal.snapshot.SnapshotName;
@@ -97,6 +98,8 @@ public final class Wal implements LogEngine {
   private final EntryMover mover;
   private final Scrub scrub;
   private final DurableEndWriter durableEnd;
+  private final WatchedPath watchedDirectory;
+  private final WatchedPath watchedSegment;
   private LogIdentity identity;
   long trimmedBytes;
 
@@ -109,6 +112,8 @@ public final class Wal implements LogEngine {
     this.config = config;
     this.lock = lock;
     this.guard = new WriteGuard(config);
+    this.watchedDirectory = new WatchedPath(config.fileSystem());
+    this.watchedSegment = new WatchedPath(config.fileSystem());
     this.spares = new Spares(config);
     this.writer = new SegmentWriter(config, segments, usage, spares, groups, io);
     this.durableEnd = new DurableEndWriter(config, segments, writer);
@@ -242,6 +247,7 @@ public final class Wal implements LogEngine {
     writer.batchFor(0).add(RecordType.BOOT, 0, bootEpoch, 0, Payloads.NONE);
     guard.write(this::flush);
     durableEnd.onBoot(bootEpoch);
+    checkFilesInPlace();
     MemberId member = new MemberId(newest.memberId(), newest.incarnation());
     long mark = config.bootMarks().getAsLong();
     identity = new LogIdentity(newest.clusterId(), member, bootEpoch, mark);
@@ -532,6 +538,19 @@ public final class Wal implements LogEngine {
   @Override
   public void recordDurableEnd() {
     durableEnd.request();
+  }
+
+  @Override
+  public boolean checkFilesInPlace() throws IOException {
+    try {
+      return watchedDirectory.check(config.directory())
+          && watchedSegment.check(segments.newest().path());
+    } catch (WalException e) {
+      // The path may lead to another log now, which the close must not write to.
+      durableEnd.stop();
+      guard.fail(e);
+      throw e;
+    }
   }
 
   @Override

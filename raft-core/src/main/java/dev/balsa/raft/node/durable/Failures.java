@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
@@ -17,7 +18,10 @@ public final class Failures {
 
   /** Null if the failure is no corruption. */
   public static @Nullable CorruptDataException corruption(@Nullable Throwable failure) {
-    return find(failure, CorruptDataException.class);
+    CorruptDataException found = find(failure, CorruptDataException.class);
+    // A machine may report any failed read as corruption, and an intact database would be
+    // discarded.
+    return found == null || DataFiles.isInterrupt(found) ? null : found;
   }
 
   /** Describes a corruption in one line. */

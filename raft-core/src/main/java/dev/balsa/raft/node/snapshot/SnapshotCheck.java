@@ -3,6 +3,7 @@ package dev.balsa.raft.node.snapshot;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.NewerFormatException;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -21,7 +22,8 @@ public final class SnapshotCheck {
    * What is wrong with the snapshot; null if nothing is.
    *
    * @param readsAll whether to verify its contents, and not only that it opens
-   * @throws IOException if the file could not be opened, or is of a newer format
+   * @throws IOException if the file could not be opened, is of a newer format, or the read was
+   *     interrupted
    */
   public static @Nullable String problemOf(
       SnapshotStore store, long group, EntryId id, boolean readsAll) throws IOException {
@@ -46,6 +48,10 @@ public final class SnapshotCheck {
     } catch (IOException e) {
       if (e.getCause() instanceof NewerFormatException) {
         // It is intact, and the release that wrote it can read it.
+        throw e;
+      }
+      if (DataFiles.isInterrupt(e)) {
+        // An intact snapshot would be set aside.
         throw e;
       }
       return name + " is corrupt (" + e.getMessage() + ")";

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.context.WorkerAgent;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
@@ -48,6 +49,7 @@ public final class LogWorker extends WorkerAgent {
   private Runnable onStopped;
   private final LogBudget budget;
   private final GroupChanges changes;
+  private final DirectoryWatch directory;
   private final EntryCopies copies = new EntryCopies();
   private final DurableEndTimer durableEnd = new DurableEndTimer();
 
@@ -104,6 +106,7 @@ public final class LogWorker extends WorkerAgent {
     this.mailbox = context.writes;
     this.budget = new LogBudget(context);
     this.changes = new GroupChanges(context);
+    this.directory = new DirectoryWatch(context);
   }
 
   /** Creates and deletes groups in the log. For any thread. */
@@ -166,6 +169,9 @@ public final class LogWorker extends WorkerAgent {
 
   @Override
   public int work() {
+    if (!isClosed) {
+      directory.maybeCheck();
+    }
     if (durableEnd.isPending() && durableEnd.expire(context.clock.nanoTime()) && !isClosed) {
       context.storage.recordDurableEnd();
     }
@@ -188,7 +194,8 @@ public final class LogWorker extends WorkerAgent {
 
   @Override
   public long dueNanos() {
-    return durableEnd.earlierOf(writeDueNanos());
+    long due = durableEnd.earlierOf(writeDueNanos());
+    return isClosed ? due : directory.earlierOf(due);
   }
 
   private long writeDueNanos() {
@@ -365,7 +372,11 @@ public final class LogWorker extends WorkerAgent {
   }
 
   private void onFailed(Throwable cause) {
-    context.state.fail("the log could not be written; what is on the disk is not known", cause);
+    context.state.fail(
+        DataFiles.isInterrupt(cause)
+            ? "an interrupt has closed the log's file; start the member again"
+            : "the log could not be written; what is on the disk is not known",
+        cause);
   }
 
   private void onWritten() {

@@ -85,6 +85,8 @@ final class AgentRunner implements Runner, Runnable {
   @Override
   public void run() {
     while (!isStopped) {
+      // A flag that a callback has left set would close the next file that this thread uses.
+      Thread.interrupted();
       if (activity.doWork() == 0 && !comesSoon()) {
         sleep();
       }

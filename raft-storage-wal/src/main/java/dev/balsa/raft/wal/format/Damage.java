@@ -5,6 +5,7 @@ import dev.balsa.raft.model.NewerFormatException;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
@@ -47,7 +48,7 @@ public final class Damage {
       throws IOException {
     try {
       return file.readFully(target, offset);
-    } catch (ClosedChannelException e) {
+    } catch (ClosedChannelException | InterruptedIOException e) {
       // That is somebody's doing, and says nothing about the disk.
       throw e;
     } catch (IOException e) {

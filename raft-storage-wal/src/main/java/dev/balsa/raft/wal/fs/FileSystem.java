@@ -116,4 +116,14 @@ public interface FileSystem {
 
   /** Whether only the owner may read and write what is at {@code path}. */
   boolean isPrivate(Path path) throws IOException;
+
+  /**
+   * A value that is equal for as long as this path leads to the same file or directory. The default
+   * is null, with which a log does not notice that its directory is deleted or replaced.
+   *
+   * @throws java.nio.file.NoSuchFileException if the path leads nowhere
+   */
+  default Object fileKey(Path path) throws IOException {
+    return null;
+  }
 }

@@ -5,6 +5,7 @@ import dev.balsa.raft.spi.DataFiles;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
@@ -117,8 +118,15 @@ final class RealFileSystem implements FileSystem {
     }
     FileChannel open = openDirectories.get(directory.toAbsolutePath());
     if (open != null && open.isOpen()) {
-      open.force(true);
-      return;
+      try {
+        open.force(true);
+        return;
+      } catch (ClosedChannelException e) {
+        // Threads share that handle, and another one's interrupt must not fail this one.
+        if (Thread.currentThread().isInterrupted()) {
+          throw e;
+        }
+      }
     }
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
@@ -321,6 +329,11 @@ final class RealFileSystem implements FileSystem {
   /** One name for a file, whichever symbolic links lead to its directory. */
   private static Path realPath(Path file) throws IOException {
     return file.toAbsolutePath().getParent().toRealPath().resolve(file.getFileName());
+  }
+
+  @Override
+  public Object fileKey(Path path) throws IOException {
+    return DataFiles.keyOf(path);
   }
 
   @Override

@@ -29,6 +29,10 @@ public final class WriteGuard {
     return failure != null;
   }
 
+  public void fail(IOException cause) {
+    failure = cause;
+  }
+
   public boolean isClosed() {
     return closed;
   }

@@ -15,6 +15,7 @@ import dev.balsa.raft.wal.format.RecordReader;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
@@ -360,7 +361,7 @@ final class SegmentScanner {
     try {
       file.readFully(target, offset);
       return !target.hasRemaining();
-    } catch (ClosedChannelException e) {
+    } catch (ClosedChannelException | InterruptedIOException e) {
       // An interrupt says nothing about the disk.
       throw e;
     } catch (IOException e) {

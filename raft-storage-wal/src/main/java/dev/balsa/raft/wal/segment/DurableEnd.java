@@ -8,6 +8,7 @@ import dev.balsa.raft.wal.format.RecordCopies;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
@@ -100,7 +101,7 @@ public record DurableEnd(
       ByteBuffer in = ByteBuffer.allocate(MAX_BYTES);
       file.readFully(in, 0);
       return decode(in.clear(), path);
-    } catch (ClosedChannelException e) {
+    } catch (ClosedChannelException | InterruptedIOException e) {
       // An interrupt says nothing about the file.
       throw e;
     } catch (IOException e) {

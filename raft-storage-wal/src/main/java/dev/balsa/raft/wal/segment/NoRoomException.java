@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
+import dev.balsa.raft.spi.DataFiles;
 import java.io.IOException;
 
 /**
@@ -12,5 +13,12 @@ public final class NoRoomException extends IOException {
 
   NoRoomException(IOException cause) {
     super("there is no room for more of the log: " + cause, cause);
+  }
+
+  /**
+   * What to throw for a file that could not be made or opened. An interrupt is no lack of space.
+   */
+  static IOException of(IOException cause) {
+    return DataFiles.isInterrupt(cause) ? cause : new NoRoomException(cause);
   }
 }

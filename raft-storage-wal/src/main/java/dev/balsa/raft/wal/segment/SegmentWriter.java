@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.format.BlockHeader;
@@ -289,7 +290,8 @@ public final class SegmentWriter {
     if (NO_ROOM.stream().anyMatch(reason::contains)) {
       return true;
     }
-    return DISK_FAILS.stream().noneMatch(reason::contains)
+    return !DataFiles.isInterrupt(failure)
+        && DISK_FAILS.stream().noneMatch(reason::contains)
         && config.fileSystem().freeBytes(config.directory()) < config.segmentBytes();
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal.segment;
 
+import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.format.BatchBuffer;
 import dev.balsa.raft.wal.fs.FileSystem;
@@ -201,7 +202,7 @@ public final class Spares {
     } catch (FileNotFoundException e) {
       throw e;
     } catch (IOException e) {
-      throw new NoRoomException(e);
+      throw NoRoomException.of(e);
     }
   }
 
@@ -272,6 +273,10 @@ public final class Spares {
   }
 
   private synchronized void note(IOException problem) {
+    if (problem != null && DataFiles.isInterrupt(problem)) {
+      // The file is made when it is next asked for.
+      return;
+    }
     if (problem != null && !hasFailed) {
       LOG.warn(
           "{}: a segment cannot be made, and the log counts as full until one can: {}",
@@ -312,7 +317,7 @@ public final class Spares {
       return make(bytes);
     } catch (IOException e) {
       problem = e;
-      throw new NoRoomException(e);
+      throw NoRoomException.of(e);
     } finally {
       // A shorter file says nothing about the space for a whole segment.
       if (problem != null || bytes >= segmentBytes) {
