@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
@@ -195,6 +196,23 @@ public final class OfflineRecovery {
     Map<Long, Membership> forced = new TreeMap<>();
     for (OfflineGroup group : log.groups.values()) {
       Membership old = group.membership();
+      if (isShard(log, group)) {
+        // Forced, it would serve an empty or partial copy as the whole shard.
+        if (group.last().index() == 0) {
+          forced.put(group.id(), Membership.NONE);
+          warnings.add(
+              "shard " + group.id() + " is lost: this member has received none of its data");
+          continue;
+        }
+        if (!acceptsLoss
+            && !(old.isVoter(self.id()) && old.member(self.id()).memberId().matches(self))) {
+          warnings.add(
+              "shard "
+                  + group.id()
+                  + " will not serve: this member's copy has no vote, and may be partial. To use it, run 'balsa-admin recover' later, or force with --accept-data-loss");
+          continue;
+        }
+      }
       forced.put(group.id(), Reconfigurations.forced(self, members.membership(), old));
       if (!old.isVoter(self.id())) {
         warnings.add("this member was no voter of group " + group.id() + ", and may be far behind");
@@ -208,6 +226,12 @@ public final class OfflineRecovery {
     long clusterId = DataDirectory.incarnation(Surroundings.chance());
     LogRewriter.Change change = (group, old) -> forced.getOrDefault(group, old);
     return rewrite(log, new LogRewriter(log, clusterId, change, true), clusterId, warnings);
+  }
+
+  private static boolean isShard(OfflineLog log, OfflineGroup group) {
+    return log.groups.containsKey(Shards.CATALOG_GROUP)
+        && group.id() < Shards.CATALOG_GROUP
+        && group.membership().members().stream().allMatch(Reconfigurations::hasSharedAddress);
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
@@ -19,6 +20,7 @@ import dev.balsa.raft.model.Tombstone;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.GroupChange;
@@ -125,6 +127,41 @@ class OfflineRecoveryTest {
     while (!submission.advance()) {
       assertThat(submission.waitsForRoom()).isFalse();
     }
+  }
+
+  @Test
+  void aShardIsNotForcedFromAnEmptyOrPartialCopy() throws IOException {
+    Membership voter =
+        Membership.bootstrap(
+            List.of(
+                Member.of(1, Members.sharedAddress(1)), Member.of(2, Members.sharedAddress(2))));
+    Membership other = Membership.bootstrap(List.of(voter.member(2)));
+    files = new SimulatedFileSystem();
+    LogOpener.format(config(DIRECTORY), CLUSTER, new MemberId(1, 11), 1);
+    try (Wal wal = Wal.open(config(DIRECTORY))) {
+      wal.bootstrap(Shards.CATALOG_GROUP, SnapshotMetadata.bootstrap(FIRST));
+      wal.bootstrap(1, SnapshotMetadata.bootstrap(voter));
+      wal.bootstrap(2, SnapshotMetadata.bootstrap(other));
+      wal.bootstrap(3, SnapshotMetadata.bootstrap(voter));
+      write(wal, 2, new HardState(1, 0, 1), command(1, 1));
+      write(wal, 3, new HardState(1, 0, 1), command(1, 1));
+    }
+    assertThat(recovery().forceMembership().warnings())
+        .anyMatch(line -> line.startsWith("shard 1 is lost"))
+        .anyMatch(line -> line.startsWith("shard 2 will not serve"));
+    assertThat(votersOf(1, 2, 3)).containsExactly(IdSet.EMPTY, IdSet.of(2), IdSet.of(1));
+    recovery().withDataLossAccepted(true).forceMembership();
+    assertThat(votersOf(1, 2, 3)).containsExactly(IdSet.EMPTY, IdSet.of(1), IdSet.of(1));
+  }
+
+  private List<IdSet> votersOf(long... groups) throws IOException {
+    List<IdSet> voters = new ArrayList<>();
+    try (Wal wal = Wal.open(config(DIRECTORY))) {
+      for (long group : groups) {
+        voters.add(wal.recover(group).snapshot().membership().voters());
+      }
+    }
+    return voters;
   }
 
   /**
