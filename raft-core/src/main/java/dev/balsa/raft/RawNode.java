@@ -13,6 +13,8 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.FirstElection;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.RaftConfig;
@@ -559,6 +561,44 @@ public final class RawNode {
    */
   public boolean isOfOtherFounding(Message message) {
     return raft.foundings().isForeign(message.route());
+  }
+
+  /**
+   * Recovers the group from this log, <b>giving up the entries that it lacks</b>. Appends {@code
+   * next}, and commits the whole log when that is durable. The member then takes no message until
+   * {@link #finishRefounding}, also after a restart.
+   *
+   * @param next has this member as its only voter, feature level 3 and a {@link Founding#successor}
+   * @param term above that of every member
+   * @throws IllegalArgumentException otherwise
+   */
+  public void beginRefounding(Membership next, long term) {
+    raft.wake();
+    raft.foundings().beginRefounding(next, term);
+  }
+
+  /** Whether {@link #finishRefounding} is due. */
+  public boolean isRefounding() {
+    return raft.foundings().isRefounding();
+  }
+
+  /**
+   * Installs the new founding's first snapshot.
+   *
+   * @param first durable as a file, with the state after the whole log. It and its configuration
+   *     have the last entry's term and the founding's index
+   */
+  public void finishRefounding(SnapshotMetadata first) {
+    raft.wake();
+    raft.foundings().finishRefounding(first);
+  }
+
+  /**
+   * The founding that has superseded this log's, or {@link Founding#NONE} if no message since the
+   * start has named one. This member then votes no more, and waits for that founding's snapshot.
+   */
+  public Founding successorFounding() {
+    return raft.foundings().successor();
   }
 
   /** Whether {@link #ready} has something to say. */

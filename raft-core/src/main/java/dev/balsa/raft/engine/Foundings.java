@@ -10,7 +10,9 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
@@ -83,6 +85,9 @@ public final class Foundings {
    * configuration before the previous one has.
    */
   void recoverCommit() {
+    if (isRefounding()) {
+      raft.log().maybeCommit(raft.log().lastIndex());
+    }
     if (!isPending()) {
       return;
     }
@@ -105,6 +110,85 @@ public final class Foundings {
         && raft.log().lastIndex() == raft.log().snapshot().index()
         && raft.membership().members().stream()
             .allMatch(each -> each.memberId().incarnation() == 0);
+  }
+
+  // ---------------------------------------------------------------- recovery from a lost quorum
+
+  /** See {@link dev.balsa.raft.RawNode#beginRefounding}. */
+  public void beginRefounding(Membership next, long term) {
+    EntryId id = new EntryId(term, raft.log().lastIndex() + 1);
+    if (term <= raft.term()
+        || !next.isSoleVoter(raft.self().id())
+        || !next.founding().supersedes(raft.membership().founding())
+        || !announcesFounding(next.at(id))) {
+      throw new IllegalArgumentException(
+          "a recovery needs a term above %s, feature level 3, a later founding and this member as the only voter (term=%s, next=%s)"
+              .formatted(raft.term(), term, next));
+    }
+    reported = Founding.NONE;
+    raft.elections().becomeFollower(term, 0);
+    raft.changes().append(Entry.of(id, EntryType.CONFIGURATION, MembershipCodec.encode(next)));
+  }
+
+  /** Whether this log has left its founding, and has not reached the first index of the next. */
+  public boolean isRefounding() {
+    return announcesFounding(raft.membership());
+  }
+
+  private static boolean announcesFounding(Membership membership) {
+    long first = membership.founding().index();
+    return first > membership.id().index()
+        && Founding.generationOf(first) > 0
+        && membership.featureLevel() >= 3;
+  }
+
+  /** Not earlier: after a crash the old founding would have a member that committed alone. */
+  void onDurable() {
+    if (isRefounding() && raft.log().durableIndex() == raft.log().lastIndex()) {
+      raft.changes().maybeCommit(raft.log().lastIndex());
+    }
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#finishRefounding}. */
+  public void finishRefounding(SnapshotMetadata first) {
+    if (isRefounding() && first.index() == raft.membership().founding().index()) {
+      raft.changes().reset(first);
+      raft.elections().hasten();
+    }
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#successorFounding}. */
+  public Founding successor() {
+    return isSuperseded() ? reported : Founding.NONE;
+  }
+
+  private boolean isSuperseded() {
+    return isFounded() && reported.supersedes(own());
+  }
+
+  /** What messages name. A superseded log counts as empty, so its new leader sends a snapshot. */
+  Founding stated() {
+    return isSuperseded() ? Founding.NONE : own();
+  }
+
+  /** Whether a recovery keeps this message from the rest of the core. */
+  private boolean interceptsForRecovery(Message message) {
+    Route route = message.route();
+    Founding theirs = route.founding();
+    if (route.isFounded() && isFounded() && theirs.supersedes(isSuperseded() ? reported : own())) {
+      reported = theirs;
+      raft.elections().becomeFollower(raft.term(), 0);
+      return true;
+    }
+    if (isSuperseded()) {
+      // A vote or an acknowledgement could keep the old founding alive beside the new one.
+      return !theirs.equals(reported) || message instanceof RequestVote;
+    }
+    if (route.isFounded() && own().supersedes(theirs)) {
+      maybeNotify(message);
+      return true;
+    }
+    return isRefounding();
   }
 
   // ---------------------------------------------------------------- the leader
@@ -132,6 +216,9 @@ public final class Foundings {
 
   /** A log that lacks a committed founding could win only by founding the group again. */
   boolean mayCampaign() {
+    if (isRefounding() || isSuperseded()) {
+      return false;
+    }
     return (!lacksReported() || reported.equals(own()))
         && (firstElection != FirstElection.ABSTAIN || !isNew());
   }
@@ -161,6 +248,12 @@ public final class Foundings {
   }
 
   private boolean isForeign(Founding theirs) {
+    if (isRefounding()) {
+      return true;
+    }
+    if (isSuperseded()) {
+      return !theirs.equals(reported);
+    }
     return isOther(theirs) && (isFounded() || theirs.index() <= raft.log().commitIndex());
   }
 
@@ -170,6 +263,9 @@ public final class Foundings {
 
   /** Whether this message has been dealt with, and must not reach the rest of the core. */
   boolean intercepts(Message message) {
+    if (interceptsForRecovery(message)) {
+      return true;
+    }
     Route route = message.route();
     if (isForeign(route) && route.isFounded()) {
       String detail = "founding " + route.founding() + ", not " + own();

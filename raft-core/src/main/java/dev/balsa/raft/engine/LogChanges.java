@@ -198,6 +198,7 @@ final class LogChanges {
               new TraceEvent.Persisted(
                   number, log.durableIndex(), writes.durableState(), log.cachedBytes()));
     }
+    raft.foundings().onDurable();
     raft.role().onDurable();
   }
 }

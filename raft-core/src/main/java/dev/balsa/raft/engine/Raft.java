@@ -276,13 +276,13 @@ public final class Raft {
 
   /** The route to this incarnation. */
   Route routeTo(MemberId member) {
-    return new Route(self, member, foundings.own(), foundings.isFounded());
+    return new Route(self, member, foundings.stated(), foundings.isFounded());
   }
 
   /** A route that was kept, or a new one if this member's founding has changed since. */
   Route refreshed(Route kept) {
     boolean isCurrent =
-        kept.founding().equals(foundings.own()) && kept.isFounded() == foundings.isFounded();
+        kept.founding().equals(foundings.stated()) && kept.isFounded() == foundings.isFounded();
     return isCurrent ? kept : routeTo(kept.to());
   }
 

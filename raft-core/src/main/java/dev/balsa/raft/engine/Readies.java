@@ -96,7 +96,7 @@ public final class Readies {
     sink.put(fetched);
   }
 
-  /** Whether there is anything to do. A reset of the log is told by its acknowledgement. */
+  /** Whether there is anything to do. */
   public boolean hasReady() {
     if (raft.isSettled()) {
       return false;
@@ -113,6 +113,7 @@ public final class Readies {
   private boolean hasNews() {
     return !raft.out().isEmpty()
         || raft.log().hasUnwritten()
+        || raft.changes().hasReset()
         || unwrittenCompaction != null
         || promisesAnew()
         || canRestore()

@@ -21,6 +21,9 @@ public record Founding(long id, long index) {
   /** The value of a group that has no founding id yet. */
   public static final Founding NONE = new Founding(0, 0);
 
+  /** The log indexes above these bits count a group's recoveries. */
+  private static final int GENERATION_SHIFT = 40;
+
   /**
    * Checks that both numbers are set, or neither.
    *
@@ -45,6 +48,33 @@ public record Founding(long id, long index) {
   /** Whether there is a founding id, and a log with this commit index knows it to be committed. */
   public boolean isCommittedAt(long commitIndex) {
     return id != 0 && index <= commitIndex;
+  }
+
+  /**
+   * Whether this founding has replaced {@code other}, by one or more recoveries from a lost quorum.
+   * A recovery keeps the id, and continues the log in a later {@linkplain #generationOf
+   * generation}.
+   */
+  public boolean supersedes(Founding other) {
+    return id == other.id && generationOf(index) > generationOf(other.index);
+  }
+
+  /** Which range of 2^40 log indexes this one is in. */
+  public static long generationOf(long index) {
+    return index >> GENERATION_SHIFT;
+  }
+
+  /**
+   * A founding that supersedes this one. It begins at least 2^39 entries after {@code
+   * highestIndex}, so that it repeats no index, and no session id, of a lost replica.
+   *
+   * @param seed distinguishes two recoveries that do not know of each other
+   */
+  public Founding successor(long highestIndex, long seed) {
+    long generation =
+        generationOf(Math.max(index, highestIndex) + (1L << (GENERATION_SHIFT - 1))) + 1;
+    long offset = (seed * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - GENERATION_SHIFT + 2);
+    return new Founding(id, (generation << GENERATION_SHIFT) + offset);
   }
 
   /** The id in hexadecimal, or {@code none}. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
@@ -254,6 +255,33 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Void> forceDeleteGroup(long id) {
     return host.delete(id, true);
+  }
+
+  /**
+   * Asks all known hosts for their replicas of a group that has lost its quorum, and plans its
+   * recovery. Changes nothing, and takes up to a request timeout. Some group must run on this host,
+   * but not that one. For a shard, use {@code Shards.planRecovery}.
+   *
+   * <p>Fails with {@link RefusedException} if the group has a quorum, or no running and intact
+   * replica at feature level 3.
+   *
+   * @param source the host whose replica to continue from; 0 for the furthest
+   */
+  public CompletableFuture<RecoveryPlan> planRecovery(long group, long source) {
+    return host.recovery().plan(group, source);
+  }
+
+  /**
+   * Carries out a plan while the other groups serve. <b>Acknowledged writes that the source lacks
+   * are lost. The unreachable hosts must be stopped:</b> nothing can fence them across a partition.
+   *
+   * <p>Completes with the new founding when the group has a leader, without a time limit. It is
+   * safe to repeat, and the source continues after a crash. Fails with {@link RefusedException} if
+   * the replicas have changed since the plan, and with {@link OutcomeUnknownException} if the
+   * source fails or stops answering.
+   */
+  public CompletableFuture<Founding> recover(RecoveryPlan plan) {
+    return host.recovery().recover(plan);
   }
 
   /** Whether this is the host itself, or a peer to which its transport could send a message now. */

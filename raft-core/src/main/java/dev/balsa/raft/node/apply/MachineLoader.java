@@ -56,10 +56,16 @@ final class MachineLoader {
     try (SnapshotStore.Source source = open(snapshot)) {
       loadedBytes = source.size();
       DurableMachine database = durable;
+      Marker marker = database == null ? null : Marker.read(source);
       if (database == null) {
         SnapshotInput.restore(machine, source);
-      } else if (Marker.read(source) != null) {
-        database.install(snapshot.index());
+      } else if (marker != null) {
+        // The source of a recovery has the state already. A fetched marker has the snapshot's
+        // index.
+        if (marker.machineIndex() == snapshot.index()
+            || database.storedIndex() < marker.machineIndex()) {
+          database.install(snapshot.index());
+        }
       } else {
         SnapshotInput.read(source, in -> database.importSnapshot(in, snapshot.index()));
       }

@@ -11,6 +11,8 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.FirstElection;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Ready;
@@ -237,6 +239,14 @@ public final class GroupCore {
     input().withdraw();
   }
 
+  public void beginRefounding(Membership next, long term) {
+    input().beginRefounding(next, term);
+  }
+
+  public void finishRefounding(SnapshotMetadata first) {
+    input().finishRefounding(first);
+  }
+
   public void setFoundingId(long id) {
     input().setFoundingId(id);
   }
@@ -307,6 +317,14 @@ public final class GroupCore {
 
   public boolean isOfOtherFounding(Message message) {
     return raw.isOfOtherFounding(message);
+  }
+
+  public boolean isRefounding() {
+    return raw.isRefounding();
+  }
+
+  public Founding successor() {
+    return raw.successorFounding();
   }
 
   public long snapshotWantedAt() {

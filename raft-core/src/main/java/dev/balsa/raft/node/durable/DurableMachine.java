@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
@@ -148,8 +149,8 @@ public final class DurableMachine {
   /** The same for work that began in this {@linkplain #generation generation} of the state. */
   boolean maybeDiscard(Throwable failure, long generation) {
     boolean isCorrupt = Failures.corruption(failure) != null;
-    if (isCorrupt && generation == fence.generation()) {
-      fence.discard(new StateFence.Reason(true, Failures.describe(failure)));
+    if (isCorrupt) {
+      fence.discard(new StateFence.Reason(true, Failures.describe(failure)), generation);
     }
     return isCorrupt;
   }
@@ -384,6 +385,10 @@ public final class DurableMachine {
     try {
       if (!installer.isUnfinished()) {
         prepareReplacement();
+        if (stored > 0 && Founding.generationOf(index) > Founding.generationOf(stored)) {
+          // It may hold acknowledged writes that the recovery has given up.
+          installer.keepOld("the group was recovered from another replica");
+        }
       }
       installer.begin(index);
       finishInstall(index);

@@ -81,6 +81,11 @@ final class Installer {
     old.saveFiles();
   }
 
+  /** Has the saved database kept after the installation. */
+  synchronized void keepOld(String why) throws IOException {
+    old.mark(new StateFence.Reason(false, why));
+  }
+
   /** From here on a crash leaves the database in any state, and the next start installs again. */
   void begin(long index) throws IOException {
     if (Files.isDirectory(files.of(Stage.READY, index))) {

@@ -109,7 +109,7 @@ final class DeletionRules {
         : List.of(running.membership());
   }
 
-  private static List<Membership> configurations(RecoveredLog log) {
+  static List<Membership> configurations(RecoveredLog log) {
     List<Membership> all = new ArrayList<>(List.of(log.snapshot().membership()));
     for (Entry entry : log.configurations()) {
       if (entry.index() > log.snapshot().index()) {

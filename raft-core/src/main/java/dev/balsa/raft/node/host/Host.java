@@ -53,6 +53,7 @@ public final class Host {
   private final Operations operations;
   private final GroupStarter starter;
   private final GroupRemover remover;
+  private final RecoveryService recovery;
   private boolean isStarted;
 
   /** {@code traces} returns the sink for a group's core, or null for none. */
@@ -69,6 +70,8 @@ public final class Host {
     context.directory.onProofNeeded(proof::search);
     gate.onLogCheck(checks::onMessage);
     gate.onHistoryQuery(new HistoryQueries(context, peers, groups, log)::onQuery);
+    this.recovery = new RecoveryService(context, peers, groups, log);
+    gate.onRecoveryQuery(recovery::onMessage);
     this.applyWorker = new ApplyWorker(context);
     this.shutdown = new HostShutdown(context, log, loops, groups);
     loops.add(new HostLoop(context, "loop", context.control, log, peers, balancer, shutdown));
@@ -124,6 +127,10 @@ public final class Host {
 
   public List<Agent> agents() {
     return agents;
+  }
+
+  public RecoveryService recovery() {
+    return recovery;
   }
 
   public HostShutdown shutdown() {

@@ -87,6 +87,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupSnapshots snapshots;
   private final GroupRepair repair;
   private final StateReplacement stateReplacement;
+  private final GroupRecovery recovery;
   private final ReadyWork<R> work;
   private final SelfRemoval self;
   private final GroupStatus status;
@@ -175,6 +176,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
     this.stateReplacement =
         new StateReplacement(context, this, core, queries, snapshots, repair.state());
+    this.recovery = new GroupRecovery(context, this, core, snapshots, sleep::onActivity);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
@@ -209,6 +211,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             suspension,
             skips,
             stateReplacement,
+            recovery,
             checks,
             sleep,
             shapes,
@@ -283,6 +286,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public EntrySkips skips() {
     return skips;
+  }
+
+  public GroupRecovery recovery() {
+    return recovery;
   }
 
   public GroupLeases leases() {
@@ -482,7 +489,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private void onOtherFounding(Message message) {
     core.step(message);
     core.invalidateStatus();
-    if (message.route().isFounded()) {
+    if (!recovery.onOtherFounding(message.route().founding()) && message.route().isFounded()) {
       host.peers().conflicts().onMessage(this, message.route());
     }
   }

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.LogCheck;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.StartNotice;
@@ -39,6 +40,9 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The transport's, several at a time.
  */
 public final class PeerGate implements Transport.Listener {
+  /** The topic of the {@link MemberQuery} that the host answers, and not a group. */
+  public static final int RECOVERY_TOPIC = 30;
+
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** How much of what peers send may wait for a group; more is dropped, and sent again. */
@@ -69,6 +73,7 @@ public final class PeerGate implements Transport.Listener {
   private final Set<Long> formerClusterIds;
   private volatile BiConsumer<Long, LogCheck> logChecks = (group, check) -> {};
   private volatile BiConsumer<Long, Replacement> historyQueries = (group, query) -> {};
+  private volatile BiConsumer<Long, MemberQuery> recoveryQueries = (group, query) -> {};
 
   public PeerGate(HostContext context, PeerDirectory peers, GroupTable<?> groups) {
     try {
@@ -93,6 +98,11 @@ public final class PeerGate implements Transport.Listener {
     historyQueries = receiver;
   }
 
+  /** Sets the receiver of {@link #RECOVERY_TOPIC}, also for groups that do not run. */
+  public void onRecoveryQuery(BiConsumer<Long, MemberQuery> receiver) {
+    recoveryQueries = receiver;
+  }
+
   /** Limits the host's repeated warnings about its peers. */
   public RefusalLog warnings() {
     return refusalLog;
@@ -109,6 +119,10 @@ public final class PeerGate implements Transport.Listener {
   public void onMessage(long group, Message message) {
     if (message instanceof HostHeartbeat beat) {
       onHostHeartbeat(beat);
+      return;
+    }
+    if (message instanceof MemberQuery query && query.topic() == RECOVERY_TOPIC) {
+      recoveryQueries.accept(group, query);
       return;
     }
     if (message instanceof StartNotice notice) {

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What recovering one group from a lost quorum would do. Show it to the operator, and pass it to
+ * {@link RaftHost#recover} once they have confirmed its {@link #warnings}. Lists are ascending by
+ * host id.
+ *
+ * <p><b>Threads.</b> Immutable.
+ *
+ * @param group the group's id
+ * @param source the host whose whole log the group continues from
+ * @param superseded the founding that ends: the source's, or a later one whose replicas are gone
+ * @param replicas the replicas on the hosts that have answered, the source's included
+ * @param unreachable the hosts that have not answered. Any of them may hold later writes
+ * @param voters the source, and the hosts that vote again when they have copied its state
+ * @param learners the hosts that stay members without a vote
+ */
+@NullMarked
+public record RecoveryPlan(
+    long group,
+    long source,
+    Founding superseded,
+    List<Replica> replicas,
+    List<Long> unreachable,
+    List<Long> voters,
+    List<Long> learners) {
+  /**
+   * One host's replica.
+   *
+   * @param host the host's id
+   * @param founding the founding of its log
+   * @param last the last entry of its log
+   * @param commit the highest index that it knows to be committed
+   * @param problem why it cannot be the source; empty if it can
+   */
+  public record Replica(long host, Founding founding, EntryId last, long commit, String problem) {}
+
+  /**
+   * Copies the lists.
+   *
+   * @throws IllegalArgumentException if the source is not among the replicas and the voters
+   */
+  public RecoveryPlan {
+    replicas = List.copyOf(replicas);
+    unreachable = List.copyOf(unreachable);
+    voters = List.copyOf(voters);
+    learners = List.copyOf(learners);
+    if (!voters.contains(source) || replicas.stream().noneMatch(each -> each.host() == source)) {
+      throw new IllegalArgumentException(
+          "the source "
+              + source
+              + " must be among the plan's replicas and voters; use planRecovery");
+    }
+  }
+
+  /** The replica on the host {@link #source}. */
+  public Replica sourceReplica() {
+    return replicas.stream().filter(each -> each.host() == source).findFirst().orElseThrow();
+  }
+
+  /** What may be lost, and what the operator must ensure; one line each. */
+  public List<String> warnings() {
+    Replica kept = sourceReplica();
+    long last = kept.last().index();
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "writes that the log of host %s lacks are lost, even if they were acknowledged; it ends at index %s"
+            .formatted(source, last));
+    if (kept.commit() < last) {
+      lines.add(
+          "entries %s to %s take effect, although they may never have been acknowledged"
+              .formatted(kept.commit() + 1, last));
+    }
+    for (Replica other : replicas) {
+      boolean isSibling =
+          !other.founding().isNone()
+              && !other.founding().equals(kept.founding())
+              && !kept.founding().supersedes(other.founding());
+      if (isSibling || !kept.last().isAtLeast(other.last())) {
+        lines.add(
+            "host %s has entries that the source lacks, up to index %s"
+                .formatted(other.host(), other.last().index()));
+      }
+    }
+    if (!unreachable.isEmpty()) {
+      lines.add(
+          "hosts %s must be stopped; if they are only cut off, they may go on serving the old group"
+              .formatted(unreachable));
+    }
+    return lines;
+  }
+}

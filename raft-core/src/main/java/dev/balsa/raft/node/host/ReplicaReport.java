@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.host;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.HardState;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.loop.GroupRecovery;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a host answers about its replica of a group that may be recovered. The encoding is in
+ * docs/internals/wire-format.md.
+ *
+ * @param highestIndex the highest index that it has heard of, in any founding
+ * @param leader 0 if it knows none
+ * @param problem why it cannot be the source; empty if it can
+ */
+@NullMarked
+record ReplicaReport(
+    MemberId host,
+    Membership members,
+    EntryId last,
+    long term,
+    long commit,
+    long highestIndex,
+    long leader,
+    boolean runs,
+    boolean votes,
+    String problem) {
+  static ReplicaReport ofRunning(GroupRecovery replica) {
+    Status status = replica.status();
+    Membership members = status.membership();
+    long highest =
+        Math.max(
+            status.last().index(),
+            Math.max(members.founding().index(), replica.successor().index()));
+    String problem = replica.problem();
+    if (status.last().index() == 0) {
+      problem = "it is empty";
+    } else if (members.featureLevel() < RecoveryService.FEATURE_LEVEL
+        || members.founding().isNone()) {
+      problem =
+          "it needs a founding id and feature level %s, and is at level %s"
+              .formatted(RecoveryService.FEATURE_LEVEL, members.featureLevel());
+    } else if (!members.contains(status.self().id())
+        && members.members().stream().noneMatch(each -> Addresses.isShared(each.context()))) {
+      problem = "its log does not name it as a member";
+    }
+    return new ReplicaReport(
+        status.self(),
+        members,
+        status.last(),
+        status.hardState().term(),
+        status.hardState().commit(),
+        highest,
+        status.leader(),
+        true,
+        replica.votes(),
+        problem);
+  }
+
+  static ReplicaReport ofStored(MemberId host, @Nullable RecoveredLog log) {
+    if (log == null) {
+      return ofStopped(host, Membership.NONE, EntryId.ZERO, HardState.EMPTY, "it is empty");
+    }
+    List<Membership> all = DeletionRules.configurations(log);
+    List<EntryId> runs = log.termRuns();
+    EntryId last =
+        runs.isEmpty()
+            ? log.snapshot().id()
+            : new EntryId(runs.get(runs.size() - 1).term(), log.lastIndex());
+    return ofStopped(host, all.get(all.size() - 1), last, log.hardState(), "it does not run");
+  }
+
+  static ReplicaReport ofStopped(
+      MemberId host, Membership members, EntryId last, HardState state, String problem) {
+    long highest = Math.max(last.index(), members.founding().index());
+    return new ReplicaReport(
+        host, members, last, state.term(), state.commit(), highest, 0, false, false, problem);
+  }
+
+  Founding founding() {
+    return members.founding();
+  }
+
+  byte[] encode() {
+    byte[] configuration = MembershipCodec.encode(members);
+    byte[] text = problem.getBytes(StandardCharsets.UTF_8);
+    ByteBuffer out = ByteBuffer.allocate(6 * Long.BYTES + 2 + text.length + configuration.length);
+    LongStream.of(last.term(), last.index(), term, commit, highestIndex, leader)
+        .forEach(out::putLong);
+    out.put((byte) ((runs ? 1 : 0) | (votes ? 2 : 0)));
+    return out.put((byte) text.length).put(text).put(configuration).array();
+  }
+
+  /** Throws IllegalArgumentException or BufferUnderflowException for malformed bytes. */
+  static ReplicaReport decode(MemberId host, byte[] bytes) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    EntryId last = new EntryId(in.getLong(), in.getLong());
+    long term = in.getLong();
+    long commit = in.getLong();
+    long highest = in.getLong();
+    long leader = in.getLong();
+    int flags = in.get();
+    byte[] text = new byte[Byte.toUnsignedInt(in.get())];
+    in.get(text);
+    String problem = new String(text, StandardCharsets.UTF_8).replaceAll("\\p{Cc}", " ");
+    return new ReplicaReport(
+        host,
+        membersAtEndOf(in),
+        last,
+        term,
+        commit,
+        highest,
+        leader,
+        (flags & 1) != 0,
+        (flags & 2) != 0,
+        problem);
+  }
+
+  static Membership membersAtEndOf(ByteBuffer in) {
+    byte[] rest = new byte[in.remaining()];
+    in.get(rest);
+    return MembershipCodec.decode(EntryId.ZERO, rest);
+  }
+}

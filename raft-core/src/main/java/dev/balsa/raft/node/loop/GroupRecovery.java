@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.loop;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.spi.SnapshotStore;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One replica's part in a recovery from a lost quorum. Both roles end with a copy of a snapshot of
+ * everything that the replica has applied.
+ *
+ * <p>The source copies it to the first index of the new founding, and has the core install it. Its
+ * log records that this is due, so it continues after a crash. A superseded replica with its state
+ * in memory sets the copy aside before it fetches the new founding's state. A database is kept by
+ * its installation instead.
+ *
+ * <p><b>Threads.</b> The loop's; the snapshot worker makes the copy.
+ */
+@NullMarked
+public final class GroupRecovery implements GroupPart {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+  private static final int COPY_BYTES = 64 << 10;
+
+  private final HostContext context;
+  private final GroupHandle group;
+  private final GroupCore core;
+  private final GroupSnapshots snapshots;
+  private final Runnable wake;
+
+  /** The successor for which the state is, or is being, set aside. */
+  private Founding keptFor = Founding.NONE;
+
+  private boolean isKeeping;
+  private boolean isCopying;
+  private long retryAt;
+
+  GroupRecovery(
+      HostContext context,
+      GroupHandle group,
+      GroupCore core,
+      GroupSnapshots snapshots,
+      Runnable wake) {
+    this.context = context;
+    this.group = group;
+    this.core = core;
+    this.snapshots = snapshots;
+    this.wake = wake;
+  }
+
+  /** The status of this moment, which may not be published yet. */
+  public Status status() {
+    return core.status();
+  }
+
+  /** The founding that has superseded this replica's; {@link Founding#NONE} if none is known. */
+  public Founding successor() {
+    return core.successor();
+  }
+
+  /** Whether this replica takes part in the elections of its founding. */
+  public boolean votes() {
+    return !core.isAbstaining() && successor().isNone();
+  }
+
+  /** Why this replica cannot be the source; empty if it can. */
+  public String problem() {
+    if (core.hasLostEntries()) {
+      return "its directory is out of date";
+    } else if (core.isAbstaining()) {
+      return "it replaces a lost replica, and has not caught up";
+    } else if (core.firstCorruptIndex() != 0) {
+      return "entry " + core.firstCorruptIndex() + " is corrupt";
+    }
+    return hasState() ? "" : "its state machine is halted, or waits for a peer's state";
+  }
+
+  private boolean hasState() {
+    return !core.isRestoring()
+        && !group.health().stateFence().isRaised()
+        && !group.health().suspension().isSuspended();
+  }
+
+  /** Makes this replica the source of a new founding. */
+  public void begin(Membership next, long term) {
+    LOG.warn(
+        "member {}: group {}: recovering from this replica, whose log ends at {}; the group continues at index {}",
+        context.identity.member(),
+        group.id(),
+        status().last(),
+        next.founding().index());
+    wake.run();
+    core.beginRefounding(next, term);
+  }
+
+  /** The core has received a message of this founding. Returns whether a recovery explains it. */
+  boolean onOtherFounding(Founding theirs) {
+    Founding successor = successor();
+    if (!successor.isNone() && !successor.equals(keptFor)) {
+      LOG.warn(
+          "member {}: group {} was recovered from another replica; this one, whose log ends at {}, no longer votes. Its state is set aside if the group sends a new one",
+          context.identity.member(),
+          group.id(),
+          status().last());
+      keptFor = successor;
+      wake.run();
+      if (snapshots.durable() == null) {
+        isKeeping = true;
+        snapshots.holdFetches();
+      }
+    }
+    return !successor.isNone()
+        || core.isRefounding()
+        || status().membership().founding().supersedes(theirs);
+  }
+
+  @Override
+  public long dueTick() {
+    return isKeeping || core.isRefounding() ? EACH_TICK : NEVER;
+  }
+
+  @Override
+  public void onTick(long now) {
+    if (dueTick() == NEVER || isCopying || now < retryAt) {
+      return;
+    }
+    Status status = status();
+    long index = status.snapshotIndex();
+    if (core.isRefounding()) {
+      if (hasSnapshotAt(status.last().index(), status)) {
+        EntryId first = new EntryId(status.last().term(), status.membership().founding().index());
+        SnapshotMetadata founding = new SnapshotMetadata(first, status.membership().at(first));
+        copy(index, founding, false, () -> core.finishRefounding(founding));
+      }
+    } else if (!problem().isEmpty() || hasSnapshotAt(status.hardState().commit(), status)) {
+      if (snapshots.servable() == null) {
+        onKept();
+      } else {
+        // Under an id that no log names: a restart still needs the original.
+        EntryId id = new EntryId(0, index);
+        copy(
+            index,
+            new SnapshotMetadata(id, core.snapshotMetadata(index).membership()),
+            true,
+            this::onKept);
+      }
+    }
+  }
+
+  private void onKept() {
+    isKeeping = false;
+    snapshots.resumeFetches();
+  }
+
+  /** Whether the log begins with a snapshot at this index. If not, has one taken when it can. */
+  private boolean hasSnapshotAt(long index, Status status) {
+    if (status.snapshotIndex() < index && status.appliedIndex() >= index) {
+      snapshots.takeForRepair();
+    }
+    return status.snapshotIndex() >= index && snapshots.isRecorded() && !snapshots.isUnusable();
+  }
+
+  private void copy(long index, SnapshotMetadata to, boolean setsAside, Runnable next) {
+    EntryId from = core.snapshotMetadata(index).id();
+    isCopying = true;
+    Runnable work =
+        () -> {
+          try {
+            copyFile(from, to);
+            if (setsAside) {
+              context.storage.snapshots().setAsideIntact(group.id(), to.id());
+            }
+            group.post(
+                () -> {
+                  isCopying = false;
+                  next.run();
+                });
+          } catch (IOException e) {
+            group.post(() -> onCopyFailed(e));
+          }
+        };
+    context.snapshotsOf(group.id()).add(Task.of(work));
+  }
+
+  private void onCopyFailed(IOException cause) {
+    LOG.warn(
+        "group {}: the recovery waits, because the snapshot cannot be copied: {}",
+        group.id(),
+        cause.toString());
+    isCopying = false;
+    retryAt = group.ticks() + 5L * context.options.electionTicks();
+  }
+
+  private void copyFile(EntryId from, SnapshotMetadata to) throws IOException {
+    requireRunning();
+    SnapshotStore store = context.storage.snapshots();
+    try (SnapshotStore.Source source = store.open(group.id(), from);
+        SnapshotStore.Sink sink = store.create(group.id(), to)) {
+      if (source == null) {
+        throw new IOException("the snapshot " + from + " is missing");
+      }
+      byte[] buffer = new byte[COPY_BYTES];
+      for (long done = 0; done < source.size(); ) {
+        requireRunning();
+        int count = source.read(done, buffer, 0, buffer.length);
+        sink.write(buffer, 0, count);
+        done += count;
+      }
+      sink.commit();
+    }
+  }
+
+  private void requireRunning() throws IOException {
+    if (group.isOut() || context.state.stopping) {
+      throw new IOException("the group stops");
+    }
+  }
+}

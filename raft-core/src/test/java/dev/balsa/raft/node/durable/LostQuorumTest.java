@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.durable;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.Tally;
+import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.spi.StateMachine;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** One group is recovered from a lost quorum while its hosts run. */
+class LostQuorumTest {
+  @TempDir Path root;
+  private DurableCluster cluster;
+  private Supplier<StateMachine<Integer>> machines;
+
+  private void start(int size, boolean isDurable) throws IOException {
+    machines = isDurable ? FileTally::new : Tally::new;
+    cluster = new DurableCluster(root, size).start(machines);
+    cluster.write(3);
+    cluster.tick(2);
+  }
+
+  private void crash(long... ids) {
+    Arrays.stream(ids).mapToObj(cluster::peer).forEach(Peer::crash);
+    cluster.tick(30);
+  }
+
+  private void restart(long... ids) throws IOException {
+    for (long id : ids) {
+      cluster.peer(id).start(machines.get());
+    }
+    cluster.tick(60);
+  }
+
+  private CompletableFuture<RecoveryPlan> plan(long on, long source) {
+    return cluster.peer(on).host.planRecovery(1, source);
+  }
+
+  private Founding recover(long on, long source) {
+    return cluster.await(cluster.peer(on).host.recover(cluster.await(plan(on, source))));
+  }
+
+  private void assertRefused(CompletableFuture<?> call, String why) {
+    assertThat(cluster.<Throwable>await(call.handle((value, failure) -> failure)))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining(why);
+  }
+
+  /** The result of a command is the number of commands in that member's own state. */
+  private void assertFollow(Founding founding, long... ids) {
+    cluster.tick(60);
+    for (long id : ids) {
+      RaftNode<Integer> node = cluster.peer(id).node;
+      cluster.expected.add("from " + id);
+      assertThat(cluster.await(node.propose(Tally.command("from " + id))))
+          .isEqualTo(cluster.expected.size());
+      assertThat(node.status().membership().founding()).isEqualTo(founding);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void continuesFromTheFurthestReplica(boolean isDurable) throws IOException {
+    start(5, isDurable);
+    crash(1);
+    cluster.write(2);
+    crash(2, 3, 4, 5);
+    restart(1, 2);
+    RecoveryPlan plan = cluster.await(plan(1, 0));
+    assertThat(plan.source()).isEqualTo(2);
+    assertThat(plan.unreachable()).containsExactly(3L, 4L, 5L);
+    assertThat(cluster.await(plan(1, 1)).warnings())
+        .anyMatch(line -> line.startsWith("host 2 has entries"));
+
+    Founding founding = cluster.await(cluster.peer(1).host.recover(plan));
+    assertFollow(founding, 1, 2);
+    assertThat(cluster.leader().node.status().membership().voters()).isEqualTo(IdSet.of(1, 2));
+    assertThat(cluster.await(cluster.peer(2).host.recover(plan))).isEqualTo(founding);
+    crash(1, 2);
+    restart(1, 2);
+    assertFollow(founding, 1, 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReturningMajorityKeepsItsLaterWritesAsideAndFollows(boolean isDurable) throws IOException {
+    start(3, isDurable);
+    crash(1);
+    cluster.write(2);
+    cluster.tick(2);
+    cluster.peer(2).compact();
+    crash(2, 3);
+    restart(1);
+    Founding founding = recover(1, 0);
+    cluster.expected.subList(3, 5).clear();
+    restart(2, 3);
+    assertFollow(founding, 1, 2, 3);
+    assertThat(cluster.peer(1).node.status().foundingConflict()).isEmpty();
+    assertThat(cluster.peer(2).node.status().foundingConflict()).isEmpty();
+    if (isDurable) {
+      assertThat(cluster.peer(2).commandsIn("kept-1")).hasSize(5);
+    } else {
+      assertThat(cluster.peer(2).disk.snapshots().countSetAside()).isOne();
+      assertThat(cluster.peer(3).disk.snapshots().countSetAside()).isOne();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theSourceContinuesAfterCrashesAndAFullDisk(boolean isDurable) throws IOException {
+    start(3, isDurable);
+    crash(2, 3);
+    Peer source = cluster.peer(1);
+    RecoveryPlan plan = cluster.await(plan(1, 0));
+    long end = plan.sourceReplica().last().index();
+    source.held.add("snapshot");
+    var unused = source.host.recover(plan);
+    cluster.tickUntil(() -> source.node.status().appliedIndex() > end);
+    source.crash();
+    source.start(machines.get());
+    cluster.tickUntil(() -> source.node.status().snapshotIndex() > end);
+    source.disk.snapshots().failCommits(new IOException("No space left on device"));
+    cluster.tick(20);
+    assertThat(source.node.status().last().index()).isEqualTo(end + 1);
+    source.disk.snapshots().failCommits(null);
+    source.held.add("log");
+    cluster.tickUntil(() -> source.node.status().snapshotIndex() > end + 1);
+    crash(1);
+    restart(1);
+    assertFollow(cluster.await(source.host.recover(plan)), 1);
+  }
+
+  @Test
+  void refusesAGroupWithAQuorumAndAnOutdatedPlan() throws IOException {
+    start(3, false);
+    assertRefused(plan(1, 0), "it has a quorum");
+    crash(2, 3);
+    assertRefused(plan(1, 2), "host 2 has not reported a usable replica");
+    RecoveryPlan plan = cluster.await(plan(1, 0));
+    cluster.peer(2).start(machines.get());
+    assertRefused(cluster.peer(1).host.recover(plan), "it has a quorum");
+    cluster.write(1);
+    crash(2);
+    assertRefused(cluster.peer(1).host.recover(plan), "make a new plan");
+  }
+
+  @Test
+  void aStoppedReplicaIsShownAndIsNoSource() throws IOException {
+    start(3, false);
+    crash(1);
+    cluster.write(1);
+    cluster.await(cluster.peer(2).host.joinAsync(2, new Tally(), cluster.first()));
+    cluster.await(cluster.peer(2).host.stopGroup(1));
+    crash(3);
+    assertRefused(plan(2, 0), "host 2: it does not run");
+    restart(1);
+    RecoveryPlan plan = cluster.await(plan(2, 0));
+    assertThat(plan.voters()).containsExactly(1L);
+    assertThat(plan.warnings()).anyMatch(line -> line.startsWith("host 2 has entries"));
+  }
+
+  @Test
+  void twoRecoveriesThatDidNotKnowOfEachOtherNeedAThird() throws IOException {
+    start(3, false);
+    crash(2, 3);
+    Founding first = recover(1, 0);
+    crash(1);
+    restart(2);
+    Founding second = recover(2, 0);
+    assertFollow(second, 2);
+    restart(1);
+    assertThat(cluster.peer(1).node.status().membership().founding()).isEqualTo(first);
+    assertThat(cluster.peer(1).node.status().foundingConflict()).isNotEmpty();
+    assertRefused(plan(1, 0), "name the source");
+    Founding third = recover(1, 2);
+    restart(3);
+    assertFollow(third, 1, 2, 3);
+  }
+
+  @Test
+  void waitsForTheLeasesOfTheOldFounding() throws IOException {
+    start(3, false);
+    LeaseReads leases = LeaseReads.ofMillis(4_000);
+    cluster.leader().node.setLeaseReads(leases);
+    cluster.tick(5);
+    crash(2, 3);
+    RecoveryPlan plan = cluster.await(plan(1, 0));
+    long before = cluster.nanos;
+    cluster.await(cluster.peer(1).host.recover(plan));
+    assertThat(cluster.nanos - before).isGreaterThan(leases.successorWaitNanos());
+  }
+}
