@@ -181,6 +181,20 @@ public final class RaftHost implements AutoCloseable {
     return addAsync(id, machine, GroupStart.bootstrap(bootstrap, context.transport), false);
   }
 
+  /**
+   * As {@link #groupAsync(long, StateMachine, Members)}, for an id that was first assigned after
+   * this host started, as a replicated catalog can show. No earlier disk of this host can then have
+   * held the group. So a majority founds it, also with {@code requireAllFounders} and after a
+   * repair. <b>With an older id, this can found a group twice.</b>
+   */
+  public <R> CompletableFuture<RaftNode<R>> createGroupAsync(
+      long id, StateMachine<R> machine, Members bootstrap) {
+    context.state.newGroups.add(id);
+    CompletableFuture<RaftNode<R>> started = groupAsync(id, machine, bootstrap);
+    var unused = started.whenComplete((node, failure) -> context.state.newGroups.remove(id));
+    return started;
+  }
+
   /** As {@link #join}, without blocking; see {@link #groupAsync(long, StateMachine, Members)}. */
   public <R> CompletableFuture<RaftNode<R>> joinAsync(
       long id, StateMachine<R> machine, Members contacts) {
@@ -311,6 +325,15 @@ public final class RaftHost implements AutoCloseable {
     return context.storage.storedGroups();
   }
 
+  /**
+   * Summarizes the log of a group, running or not; empty if none is stored here. Does not block.
+   *
+   * @param index the entry at which the checksums begin; the last one if the log is shorter
+   */
+  public CompletableFuture<Optional<StoredLog>> inspect(long id, long index) {
+    return host.inspect(id, index);
+  }
+
   /** A copy of the ids of the groups that were deleted here; ascending. */
   public Set<Long> deletedGroups() {
     return context.storage.deletedGroups();
@@ -437,7 +460,7 @@ public final class RaftHost implements AutoCloseable {
       return this;
     }
 
-    /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group of the host. */
+    /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group but a new shard. */
     public Builder requireAllFounders(boolean isRequired) {
       this.requiresAllFounders = isRequired;
       return this;

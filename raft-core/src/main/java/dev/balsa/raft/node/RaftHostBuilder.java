@@ -72,7 +72,7 @@ public final class RaftHostBuilder {
     return bootstrap(bootstrap);
   }
 
-  /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group of the host. */
+  /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group but a new shard. */
   public RaftHostBuilder requireAllFounders(boolean isRequired) {
     launch.requiresAllFounders = isRequired;
     return this;

@@ -15,6 +15,7 @@ import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -58,8 +59,23 @@ final class Administration {
     return this.<@Nullable Void>whenCurrent(step);
   }
 
+  /** As {@link #whenCurrent}, for a call that an earlier release could not apply. */
+  <T extends @Nullable Object> CompletableFuture<T> withInventory(
+      String call, Consumer<Dispatcher.Task<T>> step) {
+    return this.<T>whenCurrent(
+        task -> {
+          int level = cluster.members().featureLevel();
+          if (level < Inventory.FEATURE_LEVEL) {
+            throw Catalog.invalid(
+                "%s needs feature level %s, and the catalog is at level %s; upgrade all hosts and raise the level"
+                    .formatted(call, Inventory.FEATURE_LEVEL, level));
+          }
+          task.await(Dispatcher.NO_SHARD, cluster::keepsInventory, () -> step.accept(task));
+        });
+  }
+
   /** Keyed, so that a delayed attempt cannot start the operation a second time. */
-  private void propose(Dispatcher.Task<?> task, Change change, LongConsumer next) {
+  void propose(Dispatcher.Task<?> task, Change change, LongConsumer next) {
     String key =
         cluster.host().self()
             + "/"
@@ -105,12 +121,37 @@ final class Administration {
                   propose(
                       task,
                       new Change.Create(id, hosts, adopts),
-                      operation ->
-                          task.await(
-                              id,
-                              () -> catalog.live(id).phase() != Phase.CREATING,
-                              () -> task.result.complete(cluster.describe(id)))));
+                      operation -> awaitCreation(task, id)));
         });
+  }
+
+  private void awaitCreation(Dispatcher.Task<ShardInfo> task, long id) {
+    BooleanSupplier timeout = cluster.timeout();
+    BooleanSupplier isOverdue = cluster.timeouts(2);
+    long begunAt = cluster.node().status().last().index();
+    task.await(
+        id,
+        () -> {
+          cluster.requireNotLost(id);
+          Placement shard = catalog.live(id);
+          if (shard.phase() == Phase.CREATING
+              && !shard.isAdopted()
+              && isOverdue.getAsBoolean()
+              // Without any of these signs it may only be queued behind many other new shards.
+              && (!shard.problem().isEmpty()
+                  || !cluster.hasQuorum(shard.replicas())
+                  || cluster.node().status().last().index() == begunAt)) {
+            throw new OutcomeUnknownException(
+                "shard %s is recorded, and serves once a majority of hosts %s runs it; check their logs, and repeat the call. %s"
+                    .formatted(id, shard.replicas(), cluster.describe(id).problem())
+                    .strip());
+          }
+          // The other hosts may be about to report that they are empty too.
+          boolean mayBeLost =
+              !catalog.inventory(id).empty().isEmpty() && !cluster.hasQuorum(id, shard.replicas());
+          return shard.phase() != Phase.CREATING && (!mayBeLost || timeout.getAsBoolean());
+        },
+        () -> task.result.complete(cluster.describe(id)));
   }
 
   private void requireUsableId(long id, List<Long> hosts, boolean adopts) {
@@ -125,6 +166,11 @@ final class Administration {
           "this host has, or has deleted, a group "
               + id
               + " that is no shard; choose another id, or adopt it");
+    } else if (!adopts && !cluster.unexpected(id).isEmpty()) {
+      throw Catalog.invalid(
+          "hosts %s store a group %s that the catalog does not know; choose another id, or call reinstateReplica"
+              .formatted(
+                  cluster.unexpected(id).stream().map(UnexpectedReplica::host).toList(), id));
     }
   }
 
@@ -145,13 +191,15 @@ final class Administration {
           List<Long> replicas = catalog.live(id).replicas();
           cluster.requireHost(move.from());
           cluster.requireHost(move.to());
+          cluster.requireNotLost(id);
           boolean isNew = catalog.isNew(move);
           whenReachable(
               task,
               id,
               Stream.concat(replicas.stream(), Stream.of(move.to())).toList(),
               () ->
-                  !isNew || (cluster.hasQuorum(replicas) && cluster.host().isReachable(move.to())),
+                  !isNew
+                      || (cluster.hasQuorum(id, replicas) && cluster.host().isReachable(move.to())),
               () ->
                   propose(
                       task,
@@ -168,7 +216,13 @@ final class Administration {
     } else if (shard.operation() == operation) {
       throw new ShardException(
           Reason.CANCELLED,
-          "the move was cancelled; shard " + move.shard() + " stays on hosts " + shard.replicas());
+          "the move was cancelled; shard "
+              + move.shard()
+              + " stays on hosts "
+              + shard.replicas()
+              + (catalog.inventory(move.shard()).isKeptOn(move.to())
+                  ? ", because the target stores an unexpected replica; see unexpectedReplicas"
+                  : ""));
     } else {
       throw new OutcomeUnknownException(
           "another move has followed this one; shard "
@@ -182,14 +236,33 @@ final class Administration {
     return whenCurrent(
         task ->
             propose(
-                task,
-                new Change.CancelMove(id),
-                operation -> awaitMove(task, id, operation, () -> completeWhenClean(task, id))));
+                task, new Change.CancelMove(id), operation -> awaitCancel(task, id, operation)));
+  }
+
+  private void awaitCancel(Dispatcher.Task<ShardInfo> task, long id, long operation) {
+    BooleanSupplier timeout = cluster.timeout();
+    task.await(
+        id,
+        () -> {
+          Placement shard = catalog.live(id);
+          if (!hasEnded(id, operation)
+              && timeout.getAsBoolean()
+              && (!shard.problem().isEmpty() || !cluster.hasQuorum(id, shard.replicas()))) {
+            throw new OutcomeUnknownException(
+                "the cancellation is recorded, but only a leader of shard %s can finish it (%s); start its hosts, or recover it"
+                    .formatted(id, cluster.describe(id).problem()));
+          }
+          return hasEnded(id, operation);
+        },
+        () -> completeWhenClean(task, id));
+  }
+
+  private boolean hasEnded(long id, long operation) {
+    return catalog.live(id).operation() != operation || !catalog.live(id).isMoving();
   }
 
   private void awaitMove(Dispatcher.Task<?> task, long id, long operation, Runnable next) {
-    task.await(
-        id, () -> catalog.live(id).operation() != operation || !catalog.live(id).isMoving(), next);
+    task.await(id, () -> hasEnded(id, operation), next);
   }
 
   CompletableFuture<ShardInfo> delete(long id) {
@@ -197,7 +270,7 @@ final class Administration {
         task -> propose(task, new Change.Delete(id), operation -> completeWhenClean(task, id)));
   }
 
-  private void completeWhenClean(Dispatcher.Task<ShardInfo> task, long id) {
+  void completeWhenClean(Dispatcher.Task<ShardInfo> task, long id) {
     BooleanSupplier timeout = cluster.timeout();
     task.await(
         id,
@@ -208,13 +281,20 @@ final class Administration {
   }
 
   /** A host that has just been added or started gets a request timeout to connect. */
-  private void whenReachable(
+  void whenReachable(
       Dispatcher.Task<?> task, long id, List<Long> hosts, BooleanSupplier isEnough, Runnable next) {
     BooleanSupplier timeout = cluster.timeout();
     task.await(
         id,
         () -> {
           if (!isEnough.getAsBoolean() && timeout.getAsBoolean()) {
+            Set<Long> empty = new TreeSet<>(catalog.inventory(id).empty());
+            if (!empty.isEmpty()) {
+              throw new ShardException(
+                  Reason.NO_QUORUM,
+                  "of hosts %s, %s have lost their replicas of shard %s and %s are unreachable; start those, or recover the shard"
+                      .formatted(hosts, empty, id, cluster.unreachable(hosts)));
+            }
             throw new ShardException(
                 Reason.NO_QUORUM,
                 "hosts %s of %s are unreachable from host %s. Shard %s needs a quorum of its hosts, any that has never started, and a move's target; start them, or choose others"
@@ -229,11 +309,14 @@ final class Administration {
     return run(
         task -> {
           cluster.requireHost(host);
-          for (long id : catalog.shardsOf(host)) {
+          List<Long> before = List.copyOf(catalog.shardsOf(host));
+          for (long id : before) {
             Placement shard = catalog.known(id);
-            if (shard.replicas().contains(host) && cluster.targetsFor(shard).findAny().isEmpty()) {
+            if (shard.replicas().contains(host)
+                && !cluster.isLost(id)
+                && cluster.targetsFor(id).findAny().isEmpty()) {
               throw Catalog.invalid(
-                  "cannot drain host %s: shard %s is on hosts %s, and no other host takes replicas; add a host first"
+                  "cannot drain host %s: shard %s is on hosts %s, and no other host takes replicas; add a host first, or discard an unexpected replica"
                       .formatted(host, id, shard.replicas()));
             }
           }
@@ -243,7 +326,7 @@ final class Administration {
               operation ->
                   task.await(
                       Dispatcher.NO_SHARD,
-                      () -> isDrained(host),
+                      () -> isDrained(host, before),
                       () -> {
                         BooleanSupplier timeout = cluster.timeout();
                         task.await(
@@ -258,13 +341,30 @@ final class Administration {
         });
   }
 
-  private boolean isDrained(long host) {
-    int left = catalog.shardsOf(host).size();
-    if (left > 0 && !catalog.draining.contains(host)) {
-      throw new ShardException(
-          Reason.CANCELLED, "the drain was cancelled; host " + host + " has " + left + " replicas");
+  private boolean isDrained(long host, List<Long> before) {
+    Set<Long> left = catalog.shardsOf(host);
+    boolean isCancelled = !catalog.draining.contains(host);
+    if (left.isEmpty() || (!isCancelled && !left.stream().allMatch(cluster::isLost))) {
+      return left.isEmpty();
     }
-    return left == 0;
+    List<Long> gone = before.stream().filter(id -> !left.contains(id)).toList();
+    List<Long> moving =
+        catalog.moving.stream().filter(id -> catalog.known(id).move().from() == host).toList();
+    if (isCancelled && gone.isEmpty() && moving.isEmpty()) {
+      throw new ShardException(
+          Reason.CANCELLED,
+          "the drain was cancelled; host " + host + " has " + left.size() + " replicas");
+    }
+    throw new OutcomeUnknownException(
+        "the drain %s; shards %s have left host %s, shards %s are still moving, and it has %s replicas"
+            .formatted(
+                isCancelled
+                    ? "was cancelled"
+                    : "cannot move the lost shards " + left + " (reinstate or delete them)",
+                gone,
+                host,
+                moving,
+                left.size()));
   }
 
   CompletableFuture<@Nullable Void> cancelDrain(long host) {
@@ -367,7 +467,7 @@ final class Administration {
    * Changes the catalog's membership, and tries again while other changes or an election get in the
    * way.
    */
-  private void changeMembers(
+  void changeMembers(
       Dispatcher.Task<@Nullable Void> task,
       BooleanSupplier timeout,
       Function<Membership, MembershipChange> plan) {
@@ -421,10 +521,12 @@ final class Administration {
                   task.await(
                       Dispatcher.NO_SHARD,
                       () ->
-                          catalog.shards.values().stream()
+                          catalog.shards.keySet().stream()
                               .allMatch(
-                                  shard ->
-                                      shard.phase() == Phase.DELETED || shard.version() >= version),
+                                  id ->
+                                      catalog.known(id).phase() == Phase.DELETED
+                                          || catalog.known(id).version() >= version
+                                          || cluster.isLost(id)),
                       () -> task.result.complete(null)));
         });
   }

@@ -22,13 +22,36 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> The apply worker, which also runs the {@link Dispatcher}.
  */
 @NullMarked
-final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.State>
+final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.Image>
     implements Versioned {
   record State(Map<Long, Placement> shards, Set<Long> draining, Set<Long> removed) {}
+
+  /** The state that feature level 3 adds. */
+  record Extension(Map<Long, Inventory> inventories, boolean hasPinnedVoters) {
+    static final Extension NONE = new Extension(Map.of(), false);
+  }
+
+  /** A snapshot. An unused extension is left out, so that earlier releases can read the rest. */
+  record Image(State state, Extension extension) {
+    private static final Codec<State> STATE = Codec.of(State.class);
+    private static final Codec<Extension> EXTENSION = Codec.of(Extension.class);
+    static final Codec<Image> CODEC =
+        Codec.of(
+            (image, out) -> {
+              STATE.write(image.state, out);
+              if (!image.extension.equals(Extension.NONE)) {
+                out.writeByte(Inventory.FEATURE_LEVEL);
+                EXTENSION.write(image.extension, out);
+              }
+            },
+            in -> new Image(STATE.read(in), in.read() < 0 ? Extension.NONE : EXTENSION.read(in)));
+  }
 
   final NavigableMap<Long, Placement> shards = new TreeMap<>();
   final Set<Long> draining = new TreeSet<>();
   final Set<Long> removed = new TreeSet<>();
+  final Map<Long, Inventory> inventories = new TreeMap<>();
+  boolean hasPinnedVoters;
 
   /** Derived from {@link #shards}, so that no operation on one shard has to scan them. */
   final Set<Long> moving = new TreeSet<>();
@@ -42,10 +65,7 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   private final int supportedVersion;
 
   Catalog(int supportedVersion) {
-    super(
-        opaque(Change.CODEC),
-        opaque(Codec.of(Change.Outcome.class)),
-        opaque(Codec.of(State.class)));
+    super(opaque(Change.CODEC), opaque(Codec.of(Change.Outcome.class)), Image.CODEC);
     this.supportedVersion = supportedVersion;
   }
 
@@ -62,6 +82,20 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   /** The shards that are on this host or moving to it. */
   Set<Long> shardsOf(long host) {
     return byHost.getOrDefault(host, Set.of());
+  }
+
+  Inventory inventory(long id) {
+    return inventories.getOrDefault(id, Inventory.NONE);
+  }
+
+  /** Where the shard will be when its move or resize has ended. */
+  List<Long> destination(long id) {
+    Placement shard = live(id);
+    List<Long> hosts = shard.isMoving() ? shard.afterMove() : shard.replicas();
+    for (Placement.Move step : inventory(id).steps()) {
+      hosts = step.applyTo(hosts);
+    }
+    return hosts;
   }
 
   Placement known(long id) {
@@ -126,7 +160,12 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
       // A late report of an earlier move would end this one, and a voter would be deleted.
       if (shard.operation() == report.operation()) {
         put(report.shard(), advanced(shard, report));
+        maybeContinueResize(report.shard(), index);
       }
+    } else if (change instanceof Change.OfInventory command) {
+      new InventoryCommands(this).apply(command, index);
+    } else if (change instanceof Change.PinVoters) {
+      hasPinnedVoters = true;
     }
     return 0;
   }
@@ -186,30 +225,57 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
         && (shard.isMoving() || shard.hasMoved(move.from(), move.to()))) {
       return false;
     }
-    if (shard.phase() != Phase.READY) {
-      throw new ShardException(
-          Reason.BUSY,
-          "shard "
-              + move.shard()
-              + (shard.isMoving()
-                  ? " is moving from host "
-                      + last.from()
-                      + " to host "
-                      + last.to()
-                      + "; wait for that move, or cancel it"
-                  : " is being created; wait for that"));
-    }
+    requireIdle(move.shard());
     if (!shard.replicas().contains(move.from()) || shard.replicas().contains(move.to())) {
       throw invalid(
           "cannot move shard %s from host %s to host %s: it is on hosts %s; move it from one of these to another host"
               .formatted(move.shard(), move.from(), move.to(), shard.replicas()));
     }
-    requireTakesReplicas(move.to());
+    requireTarget(move.shard(), move.to());
     return true;
   }
 
-  private long cancel(long id) {
+  void requireIdle(long id) {
     Placement shard = live(id);
+    if (shard.phase() != Phase.READY) {
+      String state =
+          shard.isMoving()
+              ? shard.move().describe() + "; wait for that move, or cancel it"
+              : "being created; wait for that";
+      throw new ShardException(Reason.BUSY, "shard " + id + " is " + state);
+    }
+  }
+
+  void requireTarget(long id, long host) {
+    requireTakesReplicas(host);
+    if (inventory(id).isKeptOn(host)) {
+      throw invalid(
+          "host %s stores an unexpected replica of shard %s; choose another host, or call discardReplica"
+              .formatted(host, id));
+    }
+  }
+
+  /**
+   * Begins the next step of a resize. It ends early if that step's target cannot be used any more.
+   */
+  void maybeContinueResize(long id, long index) {
+    Inventory inventory = inventory(id);
+    List<Placement.Move> steps = inventory.steps();
+    if (steps.isEmpty() || known(id).phase() != Phase.READY) {
+      return;
+    }
+    long to = steps.get(0).to();
+    if (draining.contains(to) || removed.contains(to) || inventory.isKeptOn(to)) {
+      put(id, inventory.withSteps(List.of()));
+    } else {
+      put(id, inventory.withSteps(steps.subList(1, steps.size())));
+      put(id, known(id).with(index, to == 0 ? Phase.REMOVING : Phase.JOINING, steps.get(0)));
+    }
+  }
+
+  long cancel(long id) {
+    Placement shard = live(id);
+    put(id, inventory(id).withSteps(List.of()));
     if (shard.phase() == Phase.JOINING) {
       put(id, shard.ended(Phase.READY, shard.replicas()));
     } else if (shard.isMoving()) {
@@ -247,6 +313,9 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
     }
     draining.remove(host);
     removed.add(host);
+    for (long id : List.copyOf(inventories.keySet())) {
+      put(id, inventory(id).withLeftover(host, null));
+    }
     for (long id : List.copyOf(shards.keySet())) {
       if (known(id).obsolete().containsKey(host)) {
         put(id, known(id).withoutObsolete(host));
@@ -275,7 +344,17 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
     return new ShardException(Reason.INVALID, detail);
   }
 
-  private void put(long id, Placement shard) {
+  void put(long id, Inventory inventory) {
+    if (!inventory.equals(inventory(id))) {
+      inventories.compute(id, (key, old) -> inventory.equals(Inventory.NONE) ? null : inventory);
+      changed.add(id);
+    }
+  }
+
+  void put(long id, Placement shard) {
+    for (long host : inventory(id).empty()) {
+      put(id, inventory(id).withEmpty(host, shard.hosts().contains(host)));
+    }
     Placement old = shards.put(id, shard);
     if (old != null) {
       old.hosts().forEach(host -> shardsOf(host).remove(id));
@@ -290,12 +369,19 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
   }
 
   @Override
-  protected State state() {
-    return new State(new TreeMap<>(shards), new TreeSet<>(draining), new TreeSet<>(removed));
+  protected Image state() {
+    return new Image(
+        new State(new TreeMap<>(shards), new TreeSet<>(draining), new TreeSet<>(removed)),
+        new Extension(new TreeMap<>(inventories), hasPinnedVoters));
   }
 
   @Override
-  protected void restoreState(State state) {
+  protected void restoreState(Image image) {
+    State state = image.state();
+    // A recovered catalog may lack rows that this one had.
+    changed.addAll(shards.keySet());
+    changed.addAll(inventories.keySet());
+    inventories.clear();
     shards.clear();
     byHost.clear();
     moving.clear();
@@ -304,6 +390,8 @@ final class Catalog extends TypedStateMachine<Change, Change.Outcome, Catalog.St
     state.shards().forEach(this::put);
     draining.addAll(state.draining());
     removed.addAll(state.removed());
+    image.extension().inventories().forEach(this::put);
+    hasPinnedVoters = image.extension().hasPinnedVoters();
     onChange.run();
   }
 }

@@ -2,6 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.shard.Leftover.Verdict;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -54,4 +55,36 @@ sealed interface Change {
 
   record Blocked(long shard, long operation, ShardInfo.Phase phase, String problem)
       implements Report {}
+
+  /** Turns off the automatic growth to three voters. Needs feature level 3. */
+  record PinVoters() implements Change {}
+
+  /** A command that uses a shard's {@link Inventory}. Needs feature level 3. */
+  sealed interface OfInventory extends Change {
+    long shard();
+  }
+
+  /** Runs these moves in order, if the shard is still on {@code replicas}. */
+  record Resize(long shard, List<Long> replicas, List<Placement.Move> steps)
+      implements OfInventory {}
+
+  /** The leader's committed configuration. */
+  record Configured(long shard, long operation, Configuration configuration)
+      implements OfInventory {}
+
+  /** Replaces an outdated placement. {@code operation} is 0 for an unknown shard. */
+  record Corrected(long shard, long operation, Configuration configuration, List<Long> replicas)
+      implements OfInventory {}
+
+  /** The shard has a new founding, which supersedes the recorded one. */
+  record Recovered(long shard, Configuration configuration, List<Long> replicas)
+      implements OfInventory {}
+
+  record SetEmpty(long shard, long host, boolean isEmpty) implements OfInventory {}
+
+  /** A host's leftover, or that it has none any more. */
+  record Stored(long shard, long host, Optional<Leftover.Copy> copy) implements OfInventory {}
+
+  /** The leader's or the operator's verdict on the leftover with this report. */
+  record Decided(long shard, long host, long report, Verdict verdict) implements OfInventory {}
 }

@@ -12,8 +12,11 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -46,7 +49,11 @@ record Cluster(
 
   /** Becomes true when a request timeout has passed. */
   BooleanSupplier timeout() {
-    long end = dispatcher.millis() + host.options().requestTimeout().toMillis();
+    return timeouts(1);
+  }
+
+  BooleanSupplier timeouts(int count) {
+    long end = dispatcher.millis() + count * host.options().requestTimeout().toMillis();
     return () -> dispatcher.millis() >= end;
   }
 
@@ -69,17 +76,67 @@ record Cluster(
   }
 
   /** The hosts that a replica of this shard could move to. */
-  Stream<Long> targetsFor(Placement shard) {
+  Stream<Long> targetsFor(long shard) {
     return hostIds().stream()
-        .filter(id -> !catalog.draining.contains(id) && !shard.replicas().contains(id));
+        .filter(
+            id ->
+                !catalog.draining.contains(id)
+                    && !catalog.known(shard).replicas().contains(id)
+                    && !catalog.inventory(shard).isKeptOn(id));
   }
 
-  List<Long> unreachable(Collection<Long> hosts) {
-    return hosts.stream().filter(id -> !host.isReachable(id)).toList();
+  /** Whether the commands of feature level 3 may be proposed. */
+  boolean keepsInventory() {
+    return !catalog.inventories.isEmpty() || wantedLevel() >= Inventory.FEATURE_LEVEL;
+  }
+
+  /** An offline recovery of the catalog drops the other hosts, whose disks are then emptied. */
+  boolean isLost(long id) {
+    Placement shard = catalog.known(id);
+    Inventory inventory = catalog.inventory(id);
+    return keepsInventory()
+        && shard.phase() != Phase.DELETED
+        && shard.hosts().stream()
+            .filter(each -> shard.replicas().contains(each) || shard.servers().contains(each))
+            .allMatch(each -> inventory.empty().contains(each) || !members().contains(each));
+  }
+
+  void requireNotLost(long id) {
+    if (isLost(id)) {
+      throw new ShardException(Reason.LOST, "shard " + id + " is lost: " + problemOf(id));
+    }
   }
 
   boolean hasQuorum(Collection<Long> hosts) {
     return 2 * unreachable(hosts).size() < hosts.size();
+  }
+
+  /** Whether a majority of these hosts is reachable and has the shard's data. */
+  boolean hasQuorum(long id, Collection<Long> hosts) {
+    Set<Long> empty = catalog.inventory(id).empty();
+    return 2
+            * hosts.stream().filter(each -> host.isReachable(each) && !empty.contains(each)).count()
+        > hosts.size();
+  }
+
+  /** The leftovers of a shard, without those that an ordinary move is about to delete. */
+  List<UnexpectedReplica> unexpected(long id) {
+    Placement shard = catalog.shards.get(id);
+    List<UnexpectedReplica> found = new ArrayList<>();
+    new TreeMap<>(catalog.inventory(id).leftovers())
+        .forEach(
+            (on, leftover) -> {
+              if (shard == null) {
+                found.add(leftover.describe(id, on, "the catalog has no such shard"));
+              } else if (!shard.obsolete().containsKey(on) || !hasQuorum(id, shard.replicas())) {
+                found.add(leftover.describe(id, on, leftover.verdict().text));
+              }
+            });
+    return found;
+  }
+
+  List<Long> unreachable(Collection<Long> hosts) {
+    return hosts.stream().filter(id -> !host.isReachable(id)).toList();
   }
 
   List<HostInfo> describeHosts(Collection<Long> ids) {
@@ -103,16 +160,32 @@ record Cluster(
 
     return new ShardInfo(
         id,
-        shard.phase(),
+        isLost(id) ? Phase.LOST : shard.phase(),
         shard.replicas(),
         move.from(),
         move.to(),
         shard.obsolete().keySet().stream().sorted().toList(),
         shard.version(),
-        problemOf(shard));
+        problemOf(id));
   }
 
-  private String problemOf(Placement shard) {
+  private String problemOf(long id) {
+    List<String> problems = new ArrayList<>(List.of(obstacleOf(id, catalog.known(id))));
+    problems.remove("");
+    unexpected(id)
+        .forEach(
+            each ->
+                problems.add(
+                    LocalReplicas.problemPrefix(each.host()) + Leftovers.problem(each.reason())));
+    return String.join("; ", problems);
+  }
+
+  private String obstacleOf(long id, Placement shard) {
+    if (isLost(id)) {
+      return "none of hosts "
+          + shard.replicas()
+          + " has its data; bring back a disk, reinstate an unexpected replica, or delete the shard";
+    }
     List<Long> down = unreachable(shard.hosts());
     if (!down.isEmpty()) {
       return "hosts "
@@ -126,7 +199,7 @@ record Cluster(
           + shard.move().to()
           + " has not started its replica yet; if this lasts, see its log";
     } else if (shard.replicas().stream().anyMatch(catalog.draining::contains)
-        && targetsFor(shard).noneMatch(host::isReachable)) {
+        && targetsFor(id).noneMatch(host::isReachable)) {
       return "no reachable host can take the replica of a drained host; add one, or call cancelDrain";
     }
     return "";

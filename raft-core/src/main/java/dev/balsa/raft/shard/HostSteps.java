@@ -86,7 +86,8 @@ final class HostSteps implements Dispatcher.Follower {
             .filter(each -> members.isVoter(each.id()) || each.autoPromote())
             .count();
     boolean grows =
-        voters < MIN_VOTERS
+        !catalog.hasPinnedVoters
+            && voters < MIN_VOTERS
             && cluster.hostIds().stream().filter(cluster.host()::isReachable).count() >= MIN_VOTERS;
     return grows && spare.isPresent() ? change.promote(spare.get()) : change;
   }
@@ -129,10 +130,10 @@ final class HostSteps implements Dispatcher.Follower {
     }
     for (long id : catalog.shardsOf(host)) {
       Placement shard = catalog.known(id);
-      if (shard.phase() == Phase.READY && cluster.hasQuorum(shard.replicas())) {
+      if (shard.phase() == Phase.READY && cluster.hasQuorum(id, shard.replicas())) {
         Optional<Long> target =
             cluster
-                .targetsFor(shard)
+                .targetsFor(id)
                 .filter(this::followsCatalog)
                 .min(Comparator.comparingInt(each -> catalog.shardsOf(each).size()));
         if (target.isPresent()) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -14,7 +15,6 @@ import dev.balsa.raft.spi.TransientStorageException;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -72,7 +72,20 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private final RaftHost host;
   private final LongFunction<M> machines;
   private final Consumer<Replica<R, M>> onStart;
-  private final Set<Long> stored;
+  final Leftovers leftovers;
+
+  /** By shard: the move for which this process has started an empty replica. */
+  private final Map<Long, Long> joinedIn = new HashMap<>();
+
+  /** By shard: the operation during which the placed replica turned out to have another history. */
+  private final Map<Long, Long> rejectedIn = new HashMap<>();
+
+  /** By shard: when its running replica was first seen to be obsolete. */
+  private final Map<Long, Long> obsoleteSince = new HashMap<>();
+
+  /** The end of the catalog's replay. */
+  private final long storedCommit;
+
   private final Map<Long, Replica<R, M>> running = new ConcurrentHashMap<>();
   private final Map<Long, Failure> failures = new HashMap<>();
   private final Set<Long> due = new LinkedHashSet<>();
@@ -85,9 +98,12 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
 
   /**
    * Whether the catalog has caught up since the start. Until then it replays old placements, and
-   * following them would delete a replica that has since moved back, or found a shard twice.
+   * following them would stop a replica that has since moved back, or found a shard twice.
    */
   private boolean isCurrent;
+
+  /** The catalog index at which it caught up. */
+  private long startIndex;
 
   private record Failure(String problem, long at, long reportAt, String reported) {}
 
@@ -98,7 +114,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     this.host = cluster.host();
     this.machines = machines;
     this.onStart = onStart;
-    this.stored = new TreeSet<>(host.storedGroups());
+    this.leftovers = new Leftovers(cluster);
+    this.storedCommit = cluster.node().status().hardState().commit();
     this.searchedAt = cluster.dispatcher().millis();
   }
 
@@ -113,6 +130,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
               (index, failure) -> {
                 isReading = false;
                 isCurrent = failure == null;
+                startIndex = isCurrent ? index : 0;
+                due.addAll(leftovers.stored);
                 due.addAll(unfinished);
               });
     }
@@ -131,7 +150,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       long id = due.iterator().next();
       due.remove(id);
       if (!inFlight.contains(id)) {
-        advance(id, cluster.catalog().known(id));
+        advance(id, cluster.catalog().shards.get(id));
       }
     }
     return unfinished.size();
@@ -147,22 +166,41 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   }
 
   private void updateServing(long id) {
-    Placement shard = cluster.catalog().known(id);
+    Placement shard = cluster.catalog().shards.get(id);
     Replica<R, M> replica = running.get(id);
-    if (replica == null && shard.hosts().contains(cluster.self())) {
+    boolean isExpected = shard != null && isExpected(id, shard);
+    if (replica == null && shard != null && shard.hosts().contains(cluster.self())) {
       pending.add(id);
     } else {
       pending.remove(id);
       failedStarts.remove(id);
     }
     if (replica != null
+        && shard != null
+        && isExpected
         && shard.owns(cluster.self(), replica.node().status().membership())
         && shard.phase() != Phase.CREATING
-        && shard.servers().contains(cluster.self())) {
+        && shard.servers().contains(cluster.self())
+        && !cluster.isLost(id)
+        && !new ShardSteps(cluster, shard, replica).isOutdated()) {
       serving.put(id, replica);
     } else {
       serving.remove(id);
     }
+  }
+
+  /** Whether what this host stores for the shard, if anything, may run as its replica. */
+  private boolean isExpected(long id, Placement shard) {
+    if (!shard.hosts().contains(cluster.self()) || shard.obsolete().containsKey(cluster.self())) {
+      return false;
+    }
+    // A target must start empty: a leftover could lead by its old configuration, and end the move.
+    boolean isReused =
+        shard.phase() == Phase.JOINING
+            && shard.move().to() == cluster.self()
+            && joinedIn.getOrDefault(id, 0L) != shard.operation();
+    return !leftovers.stored.contains(id)
+        || (!isReused && rejectedIn.getOrDefault(id, 0L) != shard.operation());
   }
 
   /** Why this host's replica cannot serve; empty if it can, or is still starting. */
@@ -215,7 +253,9 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   void restart(long id, Dispatcher.Task<@Nullable Void> task) {
     requirePlaced(id);
     Replica<R, M> replica = running.get(id);
-    if (replica == null) {
+    if (leftovers.logs.containsKey(id)) {
+      throw Catalog.invalid(Leftovers.problem("shard " + id + " on host " + cluster.self()));
+    } else if (replica == null) {
       awaitStart(id, task);
     } else if (replica.node().state() == NodeState.RUNNING) {
       task.result.complete(null);
@@ -290,34 +330,38 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     }
   }
 
-  private boolean isSettled(long id, Placement shard) {
+  private boolean isSettled(long id, @Nullable Placement shard) {
     Replica<R, M> replica = running.get(id);
-    if (shard.obsolete().containsKey(cluster.self())) {
+    if (leftovers.isListed(id)) {
       return false;
+    } else if (shard == null || !shard.hosts().contains(cluster.self())) {
+      return !leftovers.stored.contains(id);
     } else if (replica == null) {
-      return !shard.hosts().contains(cluster.self());
+      return false;
     }
     Membership members = replica.node().status().membership();
     return shard.phase() == Phase.READY
         && shard.version() >= version
         && members.featureLevel() >= level
         && shard.replicas().stream().allMatch(members::contains)
+        && new ShardSteps(cluster, shard, replica).isRecorded()
         && problemOf(id).isEmpty();
   }
 
-  private String problemPrefix() {
-    return "host " + cluster.self() + ": ";
+  static String problemPrefix(long host) {
+    return "host " + host + ": ";
   }
 
-  private void advance(long id, Placement shard) {
+  private void advance(long id, @Nullable Placement shard) {
     updateServing(id);
-    if (isSettled(id, shard) && !shard.problem().startsWith(problemPrefix())) {
+    if (isSettled(id, shard)
+        && (shard == null || !shard.problem().startsWith(problemPrefix(cluster.self())))) {
       unfinished.remove(id);
       failures.remove(id);
       return;
     }
     unfinished.add(id);
-    boolean isStart = pending.contains(id) && !shard.obsolete().containsKey(cluster.self());
+    boolean isStart = pending.contains(id) && shard != null && isExpected(id, shard);
     CompletableFuture<?> step;
     try {
       step = nextStep(id, shard);
@@ -346,36 +390,77 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   }
 
   /** Null if the next step is another host's, or has to wait. */
-  private @Nullable CompletableFuture<?> nextStep(long id, Placement shard) {
-    Long obsoleteBy = shard.obsolete().get(cluster.self());
+  private @Nullable CompletableFuture<?> nextStep(long id, @Nullable Placement shard) {
     Replica<R, M> replica = running.get(id);
-    if (isSettled(id, shard)) {
+    if (shard != null && isSettled(id, shard)) {
       return isCurrent
           ? cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), ""))
           : null;
     }
-    if (obsoleteBy != null && !isCurrent) {
-      return null;
+    if (shard == null || !isExpected(id, shard)) {
+      return isCurrent ? retire(id, shard) : null;
     }
-    // A stored group is started first, to see whether it is this shard.
-    if (obsoleteBy != null
-        && (replica != null
-            || shard.confirmed().contains(cluster.self())
-            || host.find(id).isPresent()
-            || !host.storedGroups().contains(id))) {
-      return delete(id, shard, obsoleteBy);
+    if (isCurrent && leftovers.isListed(id)) {
+      return leftovers.withdraw(id);
     }
     if (replica == null) {
-      // A stored replica need not wait for the catalog to have a quorum.
-      return (isCurrent || stored.contains(id)) && !isPausing(id) ? start(id, shard) : null;
+      // A stored replica need not wait for the catalog to have a quorum. But a replayed placement
+      // must not start one that has moved away since.
+      boolean isKnown =
+          isCurrent
+              || (leftovers.stored.contains(id)
+                  && cluster.node().status().appliedIndex() >= storedCommit);
+      return isKnown && !isPausing(id) ? start(id, shard) : null;
     }
     if (!isCurrent) {
       return null;
     }
+    ShardSteps steps = new ShardSteps(cluster, shard, replica);
+    if (steps.hasOtherHistory()) {
+      rejectedIn.put(id, shard.operation());
+      return retire(id, shard);
+    }
     String problem = problemOf(id);
     return problem.isEmpty()
-        ? new ShardSteps(cluster, shard, replica).next()
+        ? steps.next()
         : CompletableFuture.failedFuture(new IllegalStateException(problem));
+  }
+
+  /** Stops a replica that is not expected here, and passes it to {@link Leftovers}. */
+  private @Nullable CompletableFuture<?> retire(long id, @Nullable Placement shard) {
+    Replica<R, M> replica = running.get(id);
+    if (replica == null) {
+      if (host.find(id).isPresent()) {
+        leftovers.stored.remove(id); // The program runs this group itself.
+      } else if (shard != null
+          && shard.phase() == Phase.DELETED
+          && shard.confirmed().contains(cluster.self())
+          && !leftovers.stored.contains(id)
+          && !host.isDeleted(id)) {
+        return leftovers.delete(id); // A database may have outlived its log.
+      }
+      return leftovers.stored.contains(id)
+          ? leftovers.next(id, startIndex)
+          : leftovers.withdraw(id);
+    }
+    Status status = replica.node().status();
+    long now = cluster.dispatcher().millis();
+    // The entry that removes it may be on its way, and is a proof that outlasts compaction.
+    if (shard != null
+        && shard.phase() != Phase.DELETED
+        && shard.obsolete().containsKey(cluster.self())
+        && status.leader() != 0
+        && (status.membership().isVoter(cluster.self())
+            || status.durableIndex() < status.membership().id().index())
+        && now - obsoleteSince.computeIfAbsent(id, any -> now) < PATIENCE_MILLIS) {
+      return null;
+    }
+    obsoleteSince.remove(id);
+    joinedIn.remove(id);
+    return replica
+        .node()
+        .stopGroup()
+        .thenRunAsync(() -> forget(id, replica), cluster.dispatcher()::execute);
   }
 
   private boolean isPausing(long id) {
@@ -408,42 +493,25 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         .replaceAll("\\p{Cs}", "?");
   }
 
-  private CompletableFuture<?> delete(long id, Placement shard, long operation) {
-    Replica<R, M> replica = running.get(id);
-    serving.remove(id);
-    CompletableFuture<Void> gone;
-    // The catalog proves only that the shard's own replica is obsolete.
-    if (replica == null
-        ? host.find(id).isEmpty()
-        : shard.owns(cluster.self(), replica.node().status().membership())) {
-      gone = host.forceDeleteGroup(id); // a replica that was down has not seen its removal
-    } else {
-      LOG.warn(
-          "group {} on host {} is not a replica of shard {}, so its data is kept",
-          id,
-          cluster.self(),
-          id);
-      gone = replica == null ? CompletableFuture.allOf() : replica.node().stopGroup();
-    }
-    return gone.thenRunAsync(
-            () -> {
-              running.remove(id);
-              stored.remove(id);
-            },
-            cluster.dispatcher()::execute)
-        .thenCompose(done -> cluster.report(new Change.Cleaned(id, operation, cluster.self())));
-  }
-
   private CompletableFuture<?> start(long id, Placement shard) {
+    leftovers.logs.remove(id);
+    rejectedIn.remove(id);
     M machine = machines.apply(id);
     Members members = Members.none();
-    for (long each : shard.replicas().isEmpty() ? List.of(cluster.self()) : shard.replicas()) {
+    for (long each : shard.replicas()) {
       members = members.and(each, Members.sharedAddress(each), "");
     }
     CompletableFuture<RaftNode<Applied<R>>> started;
-    if (shard.phase() == Phase.CREATING && !shard.isAdopted() && !stored.contains(id)) {
-      started = host.groupAsync(id, machine, members);
+    if (shard.phase() == Phase.CREATING && !shard.isAdopted() && !leftovers.stored.contains(id)) {
+      started =
+          shard.operation() > startIndex
+              ? host.createGroupAsync(id, machine, members)
+              : host.groupAsync(id, machine, members);
     } else if (shard.phase() == Phase.JOINING && shard.move().to() == cluster.self()) {
+      joinedIn.put(id, shard.operation());
+      started = host.rejoinAsync(id, machine, members);
+    } else if (host.isDeleted(id)) {
+      // It was discarded, or the catalog was restored from before its deletion.
       started = host.rejoinAsync(id, machine, members);
     } else {
       // Also for a founder that was down or has lost its disk: the shard may hold data by now.
@@ -453,12 +521,11 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         node -> {
           Replica<R, M> replica = new Replica<>(node, machine);
           running.put(id, replica);
+          leftovers.stored.add(id);
           cluster.dispatcher().then(node.terminated(), (none, cause) -> due.add(id));
           updateServing(id);
           try {
-            if (shard.hosts().contains(cluster.self())) {
-              onStart.accept(replica);
-            }
+            onStart.accept(replica);
           } catch (RuntimeException e) {
             LOG.error("shard {}: the onStart callback threw", id, e);
           }
@@ -466,24 +533,25 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         cluster.dispatcher()::execute);
   }
 
-  private void onFailure(long id, Placement shard, Throwable cause) {
-    String remedy =
-        shard.obsolete().containsKey(cluster.self())
-            ? "the obsolete replica is kept; if it is this shard's, call forceDeleteGroup there: "
-            : "";
-    String problem = line(problemPrefix() + remedy, cause);
+  private void onFailure(long id, @Nullable Placement shard, Throwable cause) {
+    String problem = line(problemPrefix(cluster.self()), cause);
     long now = cluster.dispatcher().millis();
     Failure last = failures.get(id);
     // Elections are paced, so many new shards take longer than one.
     long reportAt =
         last == null ? now + 2 * PATIENCE_MILLIS + 20L * unfinished.size() : last.reportAt();
-    String reported = last == null || shard.problem().isEmpty() ? "" : last.reported();
+    String reported =
+        last == null || (shard != null && shard.problem().isEmpty()) ? "" : last.reported();
     if (now >= reportAt && !problem.equals(reported)) {
       reported = problem;
       reportAt = now + 5 * PATIENCE_MILLIS;
-      LOG.warn("shard {} waits in phase {}: {}", id, shard.phase(), problem);
-      var unused =
-          cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
+      if (shard == null) {
+        LOG.warn("group {} is stored here, and is no shard: {}", id, problem);
+      } else {
+        LOG.warn("shard {} waits in phase {}: {}", id, shard.phase(), problem);
+        var unused =
+            cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), problem));
+      }
     }
     failures.put(id, new Failure(problem, now, reportAt, reported));
   }

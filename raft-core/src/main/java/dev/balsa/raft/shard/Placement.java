@@ -34,9 +34,23 @@ record Placement(
     Set<Long> confirmed,
     int version,
     String problem) {
-  /** {@code incarnation} is the target's, and 0 until it has started its replica. */
+  /**
+   * {@code incarnation} is the target's, and 0 until it has started its replica. In a resize,
+   * {@code from} is 0 to add a replica, and {@code to} is 0 to remove one.
+   */
   record Move(long from, long to, long incarnation) {
     static final Move NONE = new Move(0, 0, 0);
+
+    List<Long> applyTo(List<Long> hosts) {
+      return Stream.concat(hosts.stream(), Stream.of(to))
+          .filter(host -> host != from && host != 0)
+          .sorted()
+          .toList();
+    }
+
+    String describe() {
+      return "moving" + (from == 0 ? "" : " from host " + from) + (to == 0 ? "" : " to host " + to);
+    }
   }
 
   boolean isMoving() {
@@ -47,9 +61,18 @@ record Placement(
     return replicas.contains(to) && !replicas.contains(from);
   }
 
+  /** Whether the last move has ended, but a restore has taken back its target's promotion. */
+  boolean lacksPromotion(Membership members) {
+    return replicas.contains(move.to)
+        && members.learners().contains(move.to)
+        && !members.member(move.to).autoPromote();
+  }
+
   /** The hosts that run a replica. */
   List<Long> hosts() {
-    return isMoving() ? Stream.concat(replicas.stream(), Stream.of(move.to)).toList() : replicas;
+    return isMoving() && move.to != 0
+        ? Stream.concat(replicas.stream(), Stream.of(move.to)).toList()
+        : replicas;
   }
 
   /** The hosts that take requests. The source stops early, so that its last requests can finish. */
@@ -58,7 +81,7 @@ record Placement(
   }
 
   List<Long> afterMove() {
-    return replicas.stream().map(host -> host == move.from ? move.to : host).sorted().toList();
+    return move.applyTo(replicas);
   }
 
   Placement in(Phase next) {

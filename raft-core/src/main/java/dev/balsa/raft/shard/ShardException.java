@@ -52,7 +52,9 @@ public final class ShardException extends RaftException {
     NO_QUORUM,
     /** The arguments do not fit the current placement. */
     INVALID,
-    /** The move or drain was cancelled. */
-    CANCELLED
+    /** The move, resize or drain was cancelled before it had changed a placement. */
+    CANCELLED,
+    /** No host of the shard has its data. */
+    LOST
   }
 }

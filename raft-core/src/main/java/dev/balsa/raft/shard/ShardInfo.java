@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
  * @param id the shard's id, which is also its group's
  * @param phase the current step
  * @param replicas the hosts that it is placed on; a move changes them when it ends
- * @param from the source of the current move, or 0
- * @param to the target of the current move, or 0
+ * @param from the source of the current move; 0 if there is none, or it only adds a replica
+ * @param to the target of the current move; 0 if there is none, or it only removes a replica
  * @param deleting the hosts that have yet to delete an obsolete replica
  * @param version the application version that the shard has confirmed
  * @param problem what the current step waits for, or what is wrong with a replica, as one line;
@@ -44,6 +44,11 @@ public record ShardInfo(
     /** The move was cancelled; the target is being removed. */
     CANCELLING,
     /** The shard is gone, and its id cannot be used again. */
-    DELETED
+    DELETED,
+    /**
+     * No host of the placement has the shard's data. It ends when a replica returns or is
+     * {@linkplain Shards#reinstateReplica reinstated}. Reported from feature level 3.
+     */
+    LOST
   }
 }

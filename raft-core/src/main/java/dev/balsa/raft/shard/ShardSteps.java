@@ -13,6 +13,7 @@ import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,8 @@ final class ShardSteps {
   private final RaftNode<?> node;
   private final StateMachine<?> machine;
   private final long id;
+  private final Inventory inventory;
+  private final boolean keepsInventory;
 
   ShardSteps(Cluster cluster, Placement shard, Shards.Replica<?, ?> replica) {
     this.cluster = cluster;
@@ -37,13 +40,68 @@ final class ShardSteps {
     this.node = replica.node();
     this.machine = replica.machine();
     this.id = node.group();
+    this.inventory = cluster.catalog().inventory(id);
+    this.keepsInventory = cluster.keepsInventory();
+  }
+
+  private Configuration own() {
+    return Configuration.of(node.status().membership());
+  }
+
+  /** Whether the inventory, the placement and this replica agree. */
+  boolean isRecorded() {
+    Configuration recorded = inventory.configuration();
+    return !keepsInventory
+        || (recorded.members().equals(shard.replicas())
+            && own().members().equals(shard.replicas())
+            && own().founding().equals(recorded.founding())
+            && !shard.lacksPromotion(node.status().membership())
+            && inventory.pending().isEmpty()
+            && !inventory.empty().contains(cluster.self()));
+  }
+
+  /** Whether the catalog shows that this replica must not serve, at least for now. */
+  boolean isOutdated() {
+    Configuration recorded = inventory.configuration();
+    return recorded.supersedes(own()) || recorded.isUnrelatedTo(own()) || isTargetBehind();
+  }
+
+  private boolean isTargetBehind() {
+    return shard.isMoving()
+        && shard.move().to() == cluster.self()
+        && inventory.configuration().isNewerThan(own());
+  }
+
+  /** Whether it has another founding, or is a target that leads by the log of an earlier stay. */
+  boolean hasOtherHistory() {
+    Status status = node.status();
+    return (node.readyTerm() != 0 && isTargetBehind())
+        || (shard.phase() != Phase.CREATING
+            && status.membership().founding().isCommittedAt(status.hardState().commit())
+            && inventory.configuration().isUnrelatedTo(own()));
   }
 
   /** Null if the next step is another host's. */
   @Nullable CompletableFuture<?> next() {
     Status status = node.status();
     boolean isTarget = shard.move().to() == cluster.self();
-    boolean leads = node.readyTerm() != 0;
+    boolean leads = node.readyTerm() != 0 && (shard.phase() == Phase.CREATING || !isOutdated());
+    if (keepsInventory && shard.phase() != Phase.CREATING) {
+      boolean isEmpty =
+          status.last().index() == 0
+              && status.leader() == 0
+              && (shard.replicas().contains(cluster.self()) || shard.phase() == Phase.REMOVING);
+      if (isEmpty != inventory.empty().contains(cluster.self())) {
+        return cluster.report(new Change.SetEmpty(id, cluster.self(), isEmpty));
+      }
+      Supplier<CompletableFuture<?>> step =
+          leads && Cluster.isCommitted(status)
+              ? new InventorySteps(cluster, shard, inventory, node).next(status)
+              : null;
+      if (step != null) {
+        return whenConfirmed(status, now -> step.get());
+      }
+    }
     if (leads
         && !shard.isMoving()
         && (shard.phase() == Phase.CREATING
@@ -67,7 +125,9 @@ final class ShardSteps {
       return isTarget ? reportPromotion() : null;
     }
     boolean hasWork = shard.isMoving() || missingHost(status.membership()).isPresent();
-    return leads && hasWork && Cluster.isCommitted(status) ? reconfigure(status) : null;
+    return leads && hasWork && Cluster.isCommitted(status)
+        ? whenConfirmed(status, this::nextChange)
+        : null;
   }
 
   /** A host of the placement that an offline recovery has dropped, and that was added again. */
@@ -97,6 +157,9 @@ final class ShardSteps {
                 .toList();
     int version = cluster.node().applicationVersion();
     if (node.applicationVersion() >= version) {
+      if (shard.phase() == Phase.CREATING) {
+        var unused = record(status); // If it is lost, InventorySteps repeats it.
+      }
       return cluster.report(
           new Change.Serving(id, shard.operation(), node.applicationVersion(), confirmed));
     }
@@ -108,6 +171,13 @@ final class ShardSteps {
         : node.propose(machine.machineControl().orElseThrow().versionEntry(version));
   }
 
+  private CompletableFuture<?> record(Status status) {
+    Configuration own = Configuration.of(status.membership());
+    return onlyIf(
+        keepsInventory && !own.equals(inventory.configuration()),
+        () -> cluster.report(new Change.Configured(id, shard.operation(), own)));
+  }
+
   private CompletableFuture<?> reportPromotion() {
     // The read proves that the state has arrived, and that this is not a replayed configuration of
     // an earlier stay.
@@ -115,7 +185,7 @@ final class ShardSteps {
         .thenCompose(
             index ->
                 onlyIf(
-                    node.status().membership().isVoter(cluster.self()),
+                    node.status().membership().isVoter(cluster.self()) && !isOutdated(),
                     () -> cluster.report(new Change.Promoted(id, shard.operation()))));
   }
 
@@ -124,7 +194,8 @@ final class ShardSteps {
    * report a configuration that is out of date. So both the operation and the configuration are
    * confirmed by linearizable reads, and a change names the configuration that it expects.
    */
-  private CompletableFuture<?> reconfigure(Status before) {
+  private CompletableFuture<?> whenConfirmed(
+      Status before, Function<Status, CompletableFuture<?>> step) {
     return cluster
         .node()
         .read(() -> cluster.catalog().known(id))
@@ -137,7 +208,7 @@ final class ShardSteps {
                       && current.phase() == shard.phase()
                       && node.readyTerm() == before.hardState().term()
                       && now.membership().id().equals(before.membership().id());
-              return onlyIf(isConfirmed, () -> nextChange(now));
+              return onlyIf(isConfirmed, () -> step.apply(now));
             });
   }
 
@@ -151,21 +222,23 @@ final class ShardSteps {
     }
     long from = shard.move().from();
     long to = shard.move().to();
-    if (!members.contains(from) && members.contains(to) && shard.phase() != Phase.CATCHING_UP) {
-      return cluster.report(new Change.MoveEnded(id, shard.operation(), true));
+    // A cancelled addition is taken back, although it has no source either.
+    boolean mayEnd =
+        shard.phase() == Phase.REMOVING || (shard.phase() == Phase.CANCELLING && from != 0);
+    if (mayEnd
+        && !members.contains(from)
+        && (to == 0 || (from == 0 ? members.isVoter(to) : members.contains(to)))) {
+      return end(status, true);
     }
     if (shard.phase() == Phase.CANCELLING) {
-      return members.contains(to)
-          ? node.changeMembership(change.remove(to))
-          : cluster.report(new Change.MoveEnded(id, shard.operation(), false));
+      return members.contains(to) ? remove(change, to) : end(status, false);
     }
-    if (!members.contains(to)) {
-      return node.changeMembership(
-          change.addLearner(
-              Member.of(to, Members.sharedAddress(to)).bound(shard.move().incarnation())));
+    if (to != 0 && !members.contains(to)) {
+      Member target = Member.of(to, Members.sharedAddress(to)).bound(shard.move().incarnation());
+      return record(status).thenCompose(done -> node.changeMembership(change.addLearner(target)));
     }
-    if (members.isVoter(to)) {
-      return node.changeMembership(change.remove(from));
+    if (to == 0 || members.isVoter(to)) {
+      return remove(change, from);
     }
     // With a dead source among the voters, a failure of the target would cost the quorum.
     boolean isSourceDown =
@@ -184,6 +257,21 @@ final class ShardSteps {
                   "host %s is at index %s of %s, and is not promoted yet (%s)"
                       .formatted(to, match, status.last().index(), failure.getMessage()));
             });
+  }
+
+  private CompletableFuture<?> end(Status status, boolean hasMoved) {
+    return record(status)
+        .thenCompose(done -> cluster.report(new Change.MoveEnded(id, shard.operation(), hasMoved)));
+  }
+
+  /** A leader transfers first: if it removed itself, its successor would wait out its lease. */
+  private CompletableFuture<?> remove(MembershipChange change, long host) {
+    if (host != cluster.self()) {
+      return node.changeMembership(change.remove(host));
+    }
+    return node.transferLeadership(0)
+        .exceptionallyCompose(
+            failure -> node.changeMembership(change.remove(host)).thenAccept(next -> {}));
   }
 
   private static CompletableFuture<Boolean> onlyIf(

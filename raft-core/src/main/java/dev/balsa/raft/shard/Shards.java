@@ -61,6 +61,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   final Cluster cluster;
   private final LocalReplicas<R, M> replicas;
   private final Administration administration;
+  private final Resizing resizing;
+  private final LeftoverCalls leftovers;
 
   /**
    * This host's replica of a shard. Read the machine only in a query or callback of the node.
@@ -78,6 +80,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     this.cluster = cluster;
     this.replicas = replicas;
     this.administration = new Administration(cluster);
+    this.resizing = new Resizing(cluster, administration);
+    this.leftovers = new LeftoverCalls(cluster, administration, replicas.leftovers);
   }
 
   /**
@@ -140,6 +144,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                                           .servers()
                                           .contains(cluster.self())
                                       || !replicas.problemOf(shard).isEmpty()
+                                      || cluster.isLost(shard)
                                       || timeout.getAsBoolean(),
                               () -> task.result.complete(servingOrRedirect(shard)));
                         }));
@@ -168,6 +173,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       return replica;
     }
     Placement placement = cluster.catalog().live(shard);
+    cluster.requireNotLost(shard);
     if (placement.phase() == Phase.CREATING && replicas.problemOf(shard).isEmpty()) {
       throw new ShardException(
           Reason.BUSY,
@@ -226,7 +232,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Creates a shard with a voting replica on each of these hosts, of which a majority must be
-   * reachable. Completes when it serves.
+   * reachable. Completes when it serves. If it is still blocked after two request timeouts, the
+   * outcome is unknown and the creation continues.
    */
   public CompletableFuture<ShardInfo> create(long shard, Set<Long> hosts) {
     return administration.create(shard, List.copyOf(new TreeSet<>(hosts)), false);
@@ -252,8 +259,55 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   }
 
   /**
-   * Takes back the shard's move, if it has one. A move that has already removed its source finishes
-   * instead.
+   * Places a shard on these hosts, which may be more or fewer than now, while it serves. Replicas
+   * are moved, added or removed one at a time. The new hosts, and a majority of both the old and
+   * the new placement, must be reachable. Completes as {@link #move} does. Needs feature level 3.
+   */
+  public CompletableFuture<ShardInfo> resize(long shard, Set<Long> hosts) {
+    return resizing.resize(shard, List.copyOf(new TreeSet<>(hosts)));
+  }
+
+  /**
+   * Makes these hosts the catalog's voters, and all others learners. The new voters and a majority
+   * of all must be reachable. From then on the catalog does not grow to three voters by itself.
+   * Repeat the call if its outcome is unknown. Needs feature level 3.
+   */
+  public CompletableFuture<@Nullable Void> setCatalogVoters(Set<Long> hosts) {
+    return resizing.setCatalogVoters(List.copyOf(new TreeSet<>(hosts)));
+  }
+
+  /**
+   * The stopped replicas that hosts store outside the placement, ascending by shard and host. Below
+   * feature level 3, only this host's.
+   */
+  public CompletableFuture<List<UnexpectedReplica>> unexpectedReplicas() {
+    return query(leftovers::list);
+  }
+
+  /**
+   * Deletes an {@linkplain #unexpectedReplicas unexpected replica}, <b>with any writes that only it
+   * has</b>. Waits up to a request timeout; a host that is down deletes it when it returns, unless
+   * it has changed. Below feature level 3, call this on that host.
+   */
+  public CompletableFuture<@Nullable Void> discardReplica(long shard, long host) {
+    return leftovers.discard(shard, host);
+  }
+
+  /**
+   * Declares an {@linkplain #unexpectedReplicas unexpected replica} to be the right one, and places
+   * the shard on it and the other members that it names. The shard may be lost, or unknown to the
+   * catalog. Replicas with another history become unexpected, so <b>writes that only they have are
+   * no longer served</b>; stop their hosts first if they cannot reach the catalog. Completes when
+   * the placement is committed, which is before the shard has a leader. Needs feature level 3.
+   */
+  public CompletableFuture<ShardInfo> reinstateReplica(long shard, long host) {
+    return leftovers.reinstate(shard, host);
+  }
+
+  /**
+   * Takes back the shard's move, if it has one, and drops the remaining steps of a resize. A move
+   * that has already removed its source finishes instead. If the shard has no leader for a request
+   * timeout, the outcome is unknown: the next leader finishes the cancellation.
    */
   public CompletableFuture<ShardInfo> cancelMove(long shard) {
     return administration.cancelMove(shard);
@@ -312,7 +366,10 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     return administration.drain(host);
   }
 
-  /** Lets a host take replicas again. Moves that have begun continue. */
+  /**
+   * Lets a host take replicas again. Moves that have begun continue. A drain that has begun any
+   * fails with an {@code OutcomeUnknownException} that names them.
+   */
   public CompletableFuture<@Nullable Void> cancelDrain(long host) {
     return administration.cancelDrain(host);
   }

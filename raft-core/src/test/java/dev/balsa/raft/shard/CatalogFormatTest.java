@@ -3,7 +3,10 @@ package dev.balsa.raft.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.shard.Leftover.Verdict;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -14,10 +17,21 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * The catalog's stored bytes, as 1a2188a8 encodes them. They are derived from Java types, so an
- * innocent edit of a record would change them.
+ * The catalog's stored bytes, as 1a2188a8 encodes them and as feature level 3 extends them. They
+ * are derived from Java types, so an innocent edit of a record would change them.
  */
 class CatalogFormatTest {
+  private static final Configuration CONFIGURATION =
+      new Configuration(new Founding(1, 2), new EntryId(3, 4), List.of(5L));
+  private static final String CONFIGURATION_HEX =
+      "0302000000000000000100000000000000020200000000000000030000000000000004"
+          + "000000010000000000000005";
+  private static final Leftover.Copy COPY =
+      new Leftover.Copy(CONFIGURATION, true, new EntryId(6, 7), List.of(8L));
+  private static final String COPY_HEX =
+      "04" + CONFIGURATION_HEX + "010200000000000000060000000000000007000000010000000000000008";
+  private static final List<Placement.Move> STEPS = List.of(new Placement.Move(3, 4, 0));
+
   private static <T> void assertStored(Codec<T> codec, T value, String... hex) throws IOException {
     String expected = String.join("", hex);
     assertThat(HexFormat.of().formatHex(codec.encode(value))).as("%s", value).isEqualTo(expected);
@@ -99,12 +113,85 @@ class CatalogFormatTest {
             10,
             "x");
     assertStored(
-        Codec.of(Catalog.State.class),
-        new Catalog.State(Map.of(1L, shard), Set.of(11L), Set.of(12L)),
+        Catalog.Image.CODEC,
+        new Catalog.Image(
+            new Catalog.State(Map.of(1L, shard), Set.of(11L), Set.of(12L)), Catalog.Extension.NONE),
         "03000000010000000000000001090000000000000002000b4341544348494e475f55500000000100",
         "00000000000003030000000000000004000000000000000500000000000000060000000100000000",
         "000000070000000000000008010000000100000000000000090000000a0000000178000000010000",
         "00000000000b00000001000000000000000c");
+  }
+
+  @Test
+  void level3Commands() throws IOException {
+    assertStored(Change.CODEC, new Change.PinVoters(), "000950696e566f7465727300");
+    assertStored(
+        Change.CODEC,
+        new Change.Resize(1, List.of(2L), STEPS),
+        "0006526573697a650300000000000000010000000100000000000000020000000103000000000000",
+        "000300000000000000040000000000000000");
+    assertStored(
+        Change.CODEC,
+        new Change.Configured(1, 2, CONFIGURATION),
+        "000a436f6e666967757265640300000000000000010000000000000002",
+        CONFIGURATION_HEX);
+    assertStored(
+        Change.CODEC,
+        new Change.Corrected(1, 2, CONFIGURATION, List.of(3L)),
+        "0009436f727265637465640400000000000000010000000000000002",
+        CONFIGURATION_HEX,
+        "000000010000000000000003");
+    assertStored(
+        Change.CODEC,
+        new Change.Recovered(1, CONFIGURATION, List.of(3L)),
+        "00095265636f7665726564030000000000000001",
+        CONFIGURATION_HEX,
+        "000000010000000000000003");
+    assertStored(
+        Change.CODEC,
+        new Change.SetEmpty(1, 2, true),
+        "0008536574456d707479030000000000000001000000000000000201");
+    assertStored(
+        Change.CODEC,
+        new Change.Stored(1, 2, Optional.of(COPY)),
+        "000653746f726564030000000000000001000000000000000201",
+        COPY_HEX);
+    assertStored(
+        Change.CODEC,
+        new Change.Decided(1, 2, 3, Verdict.CONTAINED),
+        "000744656369646564040000000000000001000000000000000200000000000000030009434f4e54",
+        "41494e4544");
+  }
+
+  @Test
+  void level3State() throws IOException {
+    Inventory inventory =
+        new Inventory(
+            CONFIGURATION, Set.of(9L), Map.of(10L, new Leftover(COPY, 11, Verdict.PENDING)), STEPS);
+    Catalog catalog = new Catalog(1);
+    catalog.restoreState(
+        new Catalog.Image(
+            new Catalog.State(Map.of(), Set.of(), Set.of()),
+            new Catalog.Extension(Map.of(1L, inventory), true)));
+    assertStored(
+        Catalog.Image.CODEC,
+        catalog.state(),
+        "03000000000000000000000000030200000001000000000000000104",
+        CONFIGURATION_HEX,
+        "00000001000000000000000900000001000000000000000a03",
+        COPY_HEX,
+        "000000000000000b000750454e44494e470000000103000000000000000300000000000000040000",
+        "00000000000001");
+    assertThat(Verdict.values())
+        .extracting(Enum::name)
+        .contains(
+            "PENDING",
+            "MEMBER",
+            "OTHER_FOUNDING",
+            "DIVERGED",
+            "COMPACTED",
+            "CONTAINED",
+            "DISCARDED");
   }
 
   /** An enum constant is stored by its name. */

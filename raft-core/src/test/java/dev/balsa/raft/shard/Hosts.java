@@ -51,9 +51,12 @@ final class Hosts {
   /** Gets the id of a host that is about to start a replica. */
   LongConsumer beforeStart = id -> {};
 
+  Members founders = Members.of("1=m1", "2=m2", "3=m3");
+  boolean requiresAllFounders;
   int featureLevel = RaftHost.supportedFeatureLevel();
   private final Map<Long, Shards<Leases.Command, Long, Leases>> shards = new TreeMap<>();
   private final Map<Long, MemoryTransport> transports = new TreeMap<>();
+  private final Map<Long, MemoryLogEngine> backups = new TreeMap<>();
   private long millis;
 
   Hosts begin() {
@@ -89,6 +92,7 @@ final class Hosts {
         RaftHost.manualBuilder(clock)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
+            .requireAllFounders(requiresAllFounders)
             .options(builder -> options.accept(builder.trailingEntries(0).repair(true)))
             .build();
     int version = versions.getOrDefault(id, 1);
@@ -102,7 +106,7 @@ final class Hosts {
                     beforeStart.accept(id);
                     return new Leases(version);
                   })
-              .founders(Members.of("1=m1", "2=m2", "3=m3"))
+              .founders(founders)
               .supportedVersion(version)
               .clientAddress("http://h" + id)
               .start());
@@ -122,6 +126,36 @@ final class Hosts {
   void restart(long id) {
     crash(id);
     start(id);
+  }
+
+  void backUp(long... ids) {
+    run(1_000);
+    LongStream.of(ids).forEach(id -> backups.put(id, disks.get(id).copy()));
+  }
+
+  /** Stops all hosts, and puts their backups in place. */
+  void restore() {
+    List.copyOf(running.keySet()).forEach(this::crash);
+    backups.forEach((id, backup) -> disks.put(id, backup.reopen()));
+  }
+
+  void startAll() {
+    List.copyOf(disks.keySet()).stream()
+        .filter(id -> !running.containsKey(id))
+        .forEach(this::start);
+    run(10_000);
+  }
+
+  void replaceDisk(long id) {
+    crash(id);
+    disks.put(id, TestCluster.disk(id, 999 + id));
+    startAll();
+  }
+
+  void admit(long id) {
+    start(id);
+    await(on(1).addHost(id, "m" + id));
+    run(2_000);
   }
 
   void deploy(long id, int version) {
@@ -189,6 +223,13 @@ final class Hosts {
   <T> T await(CompletableFuture<T> future) {
     runUntil(future::isDone);
     return future.join();
+  }
+
+  void assertRefused(CompletableFuture<?> call, ShardException.Reason reason, String detail) {
+    assertThat(failureOf(call))
+        .hasMessageContaining(detail)
+        .isInstanceOfSatisfying(
+            ShardException.class, e -> assertThat(e.reason()).isEqualTo(reason));
   }
 
   Throwable failureOf(CompletableFuture<?> future) {

@@ -6,6 +6,8 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -43,6 +45,9 @@ public final class HostState {
 
   /** Whether the log has said that a group runs below the newest feature level. */
   public final AtomicBoolean reportedOldLevel = new AtomicBoolean();
+
+  /** The groups that are starting, and whose ids were first assigned after this host started. */
+  public final Set<Long> newGroups = ConcurrentHashMap.newKeySet();
 
   /** How many groups run and have not failed. */
   public final AtomicInteger healthyGroups = new AtomicInteger();

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.host;
 
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.apply.ApplyWorker;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.PoolAgent;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongFunction;
@@ -54,6 +56,7 @@ public final class Host {
   private final GroupStarter starter;
   private final GroupRemover remover;
   private final RecoveryService recovery;
+  private final GroupInspector inspector;
   private boolean isStarted;
 
   /** {@code traces} returns the sink for a group's core, or null for none. */
@@ -83,6 +86,7 @@ public final class Host {
     this.operations = new Operations(context);
     this.starter = new GroupStarter(context, traces, log, applyWorker, gate, running);
     this.remover = new GroupRemover(context, log, running);
+    this.inspector = new GroupInspector(context, log, running);
     shutdown.beforeTerminated(operations::answerAll);
   }
 
@@ -205,6 +209,10 @@ public final class Host {
 
   public CompletableFuture<@Nullable Void> delete(long id, boolean force) {
     return operations.<@Nullable Void>submit(id, operation -> remover.delete(operation, force));
+  }
+
+  public CompletableFuture<Optional<StoredLog>> inspect(long id, long index) {
+    return operations.submit(id, operation -> inspector.inspect(operation, index));
   }
 
   public GroupTable<GroupLoop<?>> groups() {

@@ -33,6 +33,7 @@ public final class GroupFounding implements GroupPart {
   private final HostContext context;
   private final PeerDirectory peers;
   private final GroupCore core;
+  private final boolean isKnownNew;
   private FirstElection rule = FirstElection.MAJORITY;
   private boolean isFounded;
 
@@ -43,6 +44,7 @@ public final class GroupFounding implements GroupPart {
     this.context = context;
     this.peers = peers;
     this.core = core;
+    this.isKnownNew = context.state.newGroups.contains(group);
     core.setFoundingId(draw(context.identity, group));
   }
 
@@ -112,7 +114,7 @@ public final class GroupFounding implements GroupPart {
    * lost. Once it has one, further groups can be created while a founder is down.
    */
   private boolean needsAllFounders() {
-    return context.requiresAllFounders
+    return (context.requiresAllFounders && !isKnownNew)
         || (context.options.strict() && context.levels.own() == LevelsInUse.NONE);
   }
 

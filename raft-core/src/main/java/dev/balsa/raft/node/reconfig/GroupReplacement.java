@@ -101,7 +101,7 @@ public final class GroupReplacement implements GroupPart {
       Membership first = log.snapshot().membership();
       boolean mayBeNew = !isFormer() && first.id().index() == 0 && first.contains(self.id());
       // Such a founder enters its first term only when it knows that the group is new.
-      if (!mayBeNew || log.hardState().term() == 0) {
+      if (!mayBeNew || (log.hardState().term() == 0 && !context.state.newGroups.contains(id))) {
         core.startAsReplacement(mayBeNew);
         isUnsure = mayBeNew;
       }

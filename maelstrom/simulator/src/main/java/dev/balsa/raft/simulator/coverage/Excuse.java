@@ -15,6 +15,7 @@ public enum Excuse {
   FOREIGN_STOPPED("the simulator stopped a foreign directory that a restarted peer let in"),
   LYING_DISK_STOPPED("the simulator kept a member down whose disk had lost writes unnoticed"),
   GROUP_DELETED("the simulator deleted a further group that had lost replicas"),
+  COPY_DISCARDED("the simulator discarded a replica that was kept for lack of proof"),
   DATABASE_DELETED("the simulator deleted a corrupt database that did not open"),
   REPLICA_RESTARTED("the simulator restarted a host whose replica failed on a lost database"),
   HISTORY_REWRITTEN("a restore or a forced recovery dropped committed entries"),

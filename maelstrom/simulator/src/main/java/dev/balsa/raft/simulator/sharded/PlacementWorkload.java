@@ -3,6 +3,8 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.shard.UnexpectedReplica;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.host.Cluster;
@@ -53,6 +55,7 @@ final class PlacementWorkload {
   }
 
   void start(long millis) {
+    discardKeptReplicas(List.of());
     loop();
     admin.after(
         random.between(0, millis / 3),
@@ -67,6 +70,42 @@ final class PlacementWorkload {
 
   void stop() {
     isStopped = true;
+  }
+
+  /** Discards what two listings in a row show, so that the library has had time for its proof. */
+  private void discardKeptReplicas(List<UnexpectedReplica> before) {
+    List<UnexpectedReplica> now = new ArrayList<>();
+    for (Server<?> server : world.members()) {
+      ShardProgram<?, ?, ?> process = server.program();
+      if (process != null && !world.isDrill) {
+        process.<List<UnexpectedReplica>>call(
+            () -> process.shards().unexpectedReplicas(),
+            (found, failure) -> {
+              if (failure == null) {
+                now.addAll(found);
+                found.stream().filter(before::contains).forEach(each -> maybeDiscard(server, each));
+              }
+            });
+      }
+    }
+    world.after(4_000, () -> discardKeptReplicas(now));
+  }
+
+  private void maybeDiscard(Server<?> server, UnexpectedReplica replica) {
+    ShardProgram<?, ?, ?> process = server.program();
+    if (process != null
+        && replica.host() == server.id()
+        && !replica.reason().startsWith("no leader")) {
+      world.marks().on(Excuse.COPY_DISCARDED);
+      world.note("discard", server.id(), replica.toString());
+      process.call(
+          () ->
+              process
+                  .shards()
+                  .discardReplica(replica.shard(), replica.host())
+                  .thenApply(done -> true),
+          (done, failure) -> {});
+    }
   }
 
   private void addHost(long id, Runnable next) {

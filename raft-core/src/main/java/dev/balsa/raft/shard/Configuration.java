@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** What the catalog stores of a shard's Raft configuration. Its components cannot change. */
+@NullMarked
+record Configuration(Founding founding, EntryId id, List<Long> members) {
+  static final Configuration NONE = of(Membership.NONE);
+
+  static Configuration of(Membership membership) {
+    return new Configuration(
+        membership.founding(),
+        membership.id(),
+        membership.members().stream().map(Member::id).toList());
+  }
+
+  /** Whether both have a founding, and neither is the other's or was recovered from it. */
+  boolean isUnrelatedTo(Configuration other) {
+    return !founding.isNone()
+        && !other.founding.isNone()
+        && !founding.equals(other.founding)
+        && !supersedes(other)
+        && !other.supersedes(this);
+  }
+
+  boolean supersedes(Configuration other) {
+    return founding.supersedes(other.founding);
+  }
+
+  boolean isNewerThan(Configuration other) {
+    return !isUnrelatedTo(other) && id.index() > other.id.index();
+  }
+}

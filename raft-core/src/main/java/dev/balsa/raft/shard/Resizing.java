@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.shard.ShardException.Reason;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls that change the number of a shard's replicas, or of the catalog's voters.
+ *
+ * <p><b>Threads.</b> Any; the steps run on the {@link Dispatcher}.
+ */
+@NullMarked
+record Resizing(Cluster cluster, Administration calls) {
+  CompletableFuture<ShardInfo> resize(long id, List<Long> hosts) {
+    Catalog catalog = cluster.catalog();
+    return calls.withInventory(
+        "resize",
+        task -> {
+          Placement shard = catalog.live(id);
+          List<Long> before = shard.replicas();
+          requireHosts("shard " + id, hosts);
+          cluster.requireNotLost(id);
+          if (shard.phase() != Phase.CANCELLING && catalog.destination(id).equals(hosts)) {
+            task.mayHaveEffect = true;
+            awaitEnd(task, id, before, hosts);
+            return;
+          }
+          catalog.requireIdle(id);
+          List<Long> added = without(hosts, before);
+          calls.whenReachable(
+              task,
+              id,
+              Stream.concat(before.stream(), added.stream()).toList(),
+              () ->
+                  cluster.hasQuorum(id, before)
+                      && cluster.hasQuorum(id, hosts)
+                      && cluster.unreachable(added).isEmpty(),
+              () ->
+                  calls.propose(
+                      task,
+                      new Change.Resize(id, before, steps(without(before, hosts), added)),
+                      none -> awaitEnd(task, id, before, hosts)));
+        });
+  }
+
+  /** Unreachable hosts leave first, so that every step has a quorum. */
+  private List<Placement.Move> steps(List<Long> removed, List<Long> added) {
+    List<Long> down = cluster.unreachable(removed);
+    List<Long> sources = Stream.concat(down.stream(), without(removed, down).stream()).toList();
+    List<Placement.Move> steps = new ArrayList<>();
+    for (int i = 0; i < Math.max(sources.size(), added.size()); i++) {
+      steps.add(
+          new Placement.Move(
+              i < sources.size() ? sources.get(i) : 0, i < added.size() ? added.get(i) : 0, 0));
+    }
+    return steps;
+  }
+
+  private void awaitEnd(
+      Dispatcher.Task<ShardInfo> task, long id, List<Long> before, List<Long> hosts) {
+    Catalog catalog = cluster.catalog();
+    task.await(
+        id,
+        () -> catalog.live(id).phase() == Phase.READY,
+        () -> {
+          ShardInfo now = cluster.describe(id);
+          if (!now.replicas().equals(hosts)) {
+            String detail =
+                "the resize to hosts %s was cancelled or overtaken; shard %s was on hosts %s and is on hosts %s. %s"
+                    .formatted(hosts, id, before, now.replicas(), now.problem())
+                    .strip();
+            throw now.replicas().equals(before)
+                ? new ShardException(Reason.CANCELLED, detail)
+                : new OutcomeUnknownException(detail);
+          }
+          calls.completeWhenClean(task, id);
+        });
+  }
+
+  CompletableFuture<@Nullable Void> setCatalogVoters(List<Long> hosts) {
+    return calls.<@Nullable Void>withInventory(
+        "setCatalogVoters",
+        task -> {
+          requireHosts("the catalog", hosts);
+          List<Long> added = hosts.stream().filter(id -> !cluster.members().isVoter(id)).toList();
+          calls.whenReachable(
+              task,
+              Shards.CATALOG_GROUP,
+              hosts,
+              () -> cluster.hasQuorum(hosts) && cluster.unreachable(added).isEmpty(),
+              () ->
+                  calls.propose(
+                      task,
+                      new Change.PinVoters(),
+                      none ->
+                          calls.changeMembers(
+                              task, cluster.timeout(), members -> toVoters(members, hosts))));
+        });
+  }
+
+  private static MembershipChange toVoters(Membership members, List<Long> hosts) {
+    MembershipChange change = MembershipChange.none();
+    for (Member member : members.members()) {
+      boolean votes = members.voters().contains(member.id());
+      if (votes != hosts.contains(member.id())) {
+        change = votes ? change.demote(member.id()) : change.promote(member.id());
+      }
+    }
+    return change;
+  }
+
+  private void requireHosts(String group, List<Long> hosts) {
+    if (hosts.isEmpty()) {
+      throw Catalog.invalid(group + " needs at least one of the hosts " + cluster.hostIds());
+    }
+    hosts.forEach(cluster::requireHost);
+  }
+
+  private static List<Long> without(List<Long> hosts, List<Long> others) {
+    return hosts.stream().filter(host -> !others.contains(host)).toList();
+  }
+}
