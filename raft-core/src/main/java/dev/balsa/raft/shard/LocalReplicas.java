@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
@@ -93,6 +94,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private final Set<Long> inFlight = new TreeSet<>();
   private int version = 1;
   private int level;
+  private Founding catalogFounding = Founding.NONE;
   private boolean isReading;
   private long searchedAt;
 
@@ -121,6 +123,12 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
 
   @Override
   public int run(Set<Long> changedShards, boolean isPoll) {
+    Founding founding = cluster.members().founding();
+    if (founding.supersedes(catalogFounding)) {
+      // A recovered catalog may lack shards, and hold verdicts that were overtaken.
+      isCurrent = false;
+    }
+    catalogFounding = founding;
     if (!isCurrent && !isReading && isPoll) {
       isReading = true;
       cluster
@@ -144,7 +152,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     due.addAll(changedShards);
     if (isPoll) {
       due.addAll(unfinished);
-      maybeFindHalted();
+      maybeFindChanged();
     }
     while (!due.isEmpty() && inFlight.size() < MAX_STEPS) {
       long id = due.iterator().next();
@@ -156,12 +164,19 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     return unfinished.size();
   }
 
-  /** With the preset, a halt does not complete the replica's {@code terminated()}. */
-  private void maybeFindHalted() {
+  /** A replica signals neither its recovery nor, with the preset, a halt. */
+  private void maybeFindChanged() {
     long now = cluster.dispatcher().millis();
     if (now - searchedAt >= PATIENCE_MILLIS) {
       searchedAt = now;
-      running.forEach((id, replica) -> replica.node().haltedEntry().ifPresent(any -> due.add(id)));
+      running.forEach(
+          (id, replica) -> {
+            Founding recorded = cluster.catalog().inventory(id).configuration().founding();
+            if (replica.node().haltedEntry().isPresent()
+                || replica.node().status().membership().founding().supersedes(recorded)) {
+              due.add(id);
+            }
+          });
     }
   }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
@@ -319,6 +321,26 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    */
   public CompletableFuture<ShardInfo> delete(long shard) {
     return administration.delete(shard);
+  }
+
+  /**
+   * Plans the recovery of a shard, or of {@link #CATALOG_GROUP}, that has lost its quorum. Changes
+   * nothing, and fails as {@link RaftHost#planRecovery} does. A shard needs a catalog with a
+   * quorum.
+   *
+   * @param source the host whose replica to continue from; 0 for the furthest
+   */
+  public CompletableFuture<RecoveryPlan> planRecovery(long group, long source) {
+    return new ShardRecovery(cluster, administration).plan(group, source);
+  }
+
+  /**
+   * Carries out a plan of {@link #planRecovery}, as {@link RaftHost#recover} does. <b>Acknowledged
+   * writes may be lost, and the unreachable hosts must be stopped.</b> A shard is then placed on
+   * the plan's voters; its other replicas become {@linkplain #unexpectedReplicas unexpected}.
+   */
+  public CompletableFuture<Founding> recover(RecoveryPlan plan) {
+    return new ShardRecovery(cluster, administration).recover(plan);
   }
 
   /** One shard, also a deleted one, by a linearizable read. */

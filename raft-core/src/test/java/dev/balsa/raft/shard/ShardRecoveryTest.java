@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.TestCluster;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** One shard, or the catalog, is recovered while the other groups serve. */
+class ShardRecoveryTest {
+  private static final long CATALOG = Shards.CATALOG_GROUP;
+  private final Hosts hosts = new Hosts().begin();
+
+  private void create(long shard, Long... on) {
+    hosts.await(hosts.on(on[0]).create(shard, Set.of(on)));
+    add(on[0], shard, 20);
+    hosts.run(1_000);
+  }
+
+  private long add(long host, long shard, long amount) {
+    return hosts.await(hosts.on(host).client(shard).propose(new Leases.Add(amount))).value();
+  }
+
+  private void crash(long... ids) {
+    Arrays.stream(ids).forEach(hosts::crash);
+    hosts.run(4_000);
+  }
+
+  private void start(long... ids) {
+    Arrays.stream(ids).forEach(hosts::start);
+    hosts.run(6_000);
+  }
+
+  private Founding recover(long on, long group) {
+    Founding founding =
+        hosts.await(hosts.on(on).recover(hosts.await(hosts.on(on).planRecovery(group, 0))));
+    hosts.run(4_000);
+    return founding;
+  }
+
+  private void assertReady(long shard, long total, Long... on) {
+    assertThat(hosts.await(hosts.on(on[0]).info(shard)))
+        .returns(ShardInfo.Phase.READY, ShardInfo::phase)
+        .returns(List.of(on), ShardInfo::replicas);
+    for (long host : on) {
+      assertThat(add(host, shard, 0)).isEqualTo(total);
+      assertThat(
+              hosts
+                  .await(hosts.on(host).replica(shard))
+                  .node()
+                  .status()
+                  .membership()
+                  .voters()
+                  .size())
+          .isEqualTo(on.length);
+    }
+  }
+
+  @Test
+  void aReturningMajorityIsKeptAndItsSessionIdsAreNotReissued() {
+    create(8, 1L, 3L, 4L);
+    crash(1);
+    add(3, 8, 5);
+    long lost = hosts.await(hosts.on(3).client(8).openSession()).id();
+    crash(3, 4);
+    start(1);
+    recover(2, 8);
+    assertReady(8, 20, 1L);
+    assertThat(add(2, Hosts.SHARD, 1)).isOne();
+    assertThat(hosts.await(hosts.on(1).client(8).openSession()).id())
+        .isGreaterThan(lost + 1_000_000);
+
+    start(3, 4);
+    assertThat(hosts.failureOf(hosts.on(3).replica(8)))
+        .hasMessageContaining("use one of hosts [1]");
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas()))
+        .map(UnexpectedReplica::host)
+        .containsExactly(3L, 4L);
+    hosts.await(hosts.on(1).discardReplica(8, 3));
+    hosts.await(hosts.on(1).resize(8, Set.of(1L, 2L, 3L)));
+    assertReady(8, 20, 1L, 2L, 3L);
+    assertThat(hosts.running.get(4L).storedGroups()).contains(8L);
+  }
+
+  @Test
+  void oneOfTwoReplicasGetsANewDisk() {
+    create(8, 1L, 3L);
+    crash(3);
+    hosts.disks.put(3L, TestCluster.disk(3, 301));
+    start(3);
+    recover(3, 8);
+    assertReady(8, 20, 1L, 3L);
+  }
+
+  @Test
+  void theTargetOfASingleReplicaDiesAfterItsPromotion() {
+    create(8, 1L);
+    RaftNode<?> source = hosts.await(hosts.on(1).replica(8)).node();
+    var move = hosts.on(2).move(8, 1, 4);
+    hosts.runUntil(() -> source.status().membership().isVoter(4));
+    crash(4);
+    recover(2, 8);
+    assertThat(move).isCompletedExceptionally();
+    assertReady(8, 20, 1L);
+  }
+
+  @Test
+  void theCatalogLearnsOfARecoveryWhoseCallerCrashed() {
+    create(8, 1L, 3L);
+    RaftNode<?> source = hosts.await(hosts.on(1).replica(8)).node();
+    crash(3);
+    RecoveryPlan plan = hosts.await(hosts.on(4).planRecovery(8, 0));
+    var unused = hosts.on(4).recover(plan);
+    hosts.runUntil(() -> source.status().membership().isSoleVoter(1));
+    crash(4);
+    assertReady(8, 20, 1L);
+    Founding founding = source.status().membership().founding();
+    assertThat(hosts.await(hosts.on(2).recover(plan))).isEqualTo(founding);
+  }
+
+  @Test
+  void aSourceThatDiesIsSupersededByTheNextRecovery() {
+    hosts.await(hosts.on(1).setCatalogVoters(Set.of(2L)));
+    create(8, 1L, 2L, 3L, 4L);
+    crash(3, 4);
+    RecoveryPlan plan = hosts.await(hosts.on(2).planRecovery(8, 1));
+    hosts.disks.get(2L).snapshots().failCommits(new IOException("No space left on device"));
+    Founding first = hosts.await(hosts.on(2).recover(plan));
+    crash(1, 2);
+    hosts.disks.get(2L).snapshots().failCommits(null);
+    start(2);
+    assertThat(recover(2, 8).supersedes(first)).isTrue();
+    start(1);
+    assertReady(8, 20, 2L);
+  }
+
+  @Test
+  void theCatalogIsRecoveredOntoNewDisks() {
+    create(8, 4L);
+    add(1, Hosts.SHARD, 3);
+    crash(2, 3);
+    assertThat(hosts.failureOf(hosts.on(1).planRecovery(Hosts.SHARD, 0)))
+        .hasMessageContaining("recover the catalog first");
+    hosts.disks.put(2L, TestCluster.disk(2, 201));
+    hosts.disks.put(3L, TestCluster.disk(3, 301));
+    start(2);
+    assertThat(add(4, 8, 1)).isEqualTo(21);
+    recover(4, CATALOG);
+    start(3);
+    recover(4, Hosts.SHARD);
+    assertReady(Hosts.SHARD, 3, 1L, 2L, 3L);
+    assertReady(8, 21, 4L);
+    assertThat(hosts.on(1).catalog().status().membership().voters().size()).isEqualTo(3);
+  }
+
+  @Test
+  void anOlderCatalogIsCorrectedFromWhatTheHostsStore() {
+    create(8, 2L);
+    create(10, 2L, 3L);
+    crash(1);
+    hosts.await(hosts.on(2).resize(10, Set.of(2L, 3L, 4L)));
+    create(9, 4L);
+    hosts.await(hosts.on(2).resize(8, Set.of(2L, 4L)));
+    crash(2, 3);
+    start(1);
+    hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(CATALOG, 1))));
+    hosts.run(4_000);
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas()))
+        .map(UnexpectedReplica::shard)
+        .contains(9L);
+    hosts.await(hosts.on(1).reinstateReplica(9, 4));
+    start(2, 3);
+    // Without its suspended replica, shard 8 has no leader that could correct the catalog.
+    hosts.await(hosts.on(1).reinstateReplica(8, 4));
+    hosts.run(6_000);
+    assertReady(9, 20, 4L);
+    assertReady(10, 20, 2L, 3L, 4L);
+    assertReady(8, 20, 2L, 4L);
+  }
+}
