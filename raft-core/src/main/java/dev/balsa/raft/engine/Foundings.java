@@ -254,7 +254,21 @@ public final class Foundings {
     if (isSuperseded()) {
       return !theirs.equals(reported);
     }
-    return isOther(theirs) && (isFounded() || theirs.index() <= raft.log().commitIndex());
+    return isOther(theirs)
+        && (isFounded() || theirs.index() <= raft.log().commitIndex() || isImporter());
+  }
+
+  /**
+   * Whether this member is about to found a group on data of its own. Another founder's data can
+   * have the same term and index, so its appends would pass the consistency check.
+   */
+  private boolean isImporter() {
+    return raft.log().snapshot().index() > 0
+        && raft.committedMembership().id().index() == 0
+        && raft.membership().isSoleVoter(raft.self().id())
+        // A founder that comes back empty may be sent the snapshot that it once imported.
+        && reported.isNone()
+        && !raft.replacements().abstains();
   }
 
   private boolean isOther(Founding theirs) {

@@ -33,6 +33,8 @@ import dev.balsa.raft.testkit.TestNode;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A member meets another founding, whose entries have the terms and indexes of its own. */
 class TwoFoundingsTest {
@@ -247,5 +249,31 @@ class TwoFoundingsTest {
 
   private static TestNode compacted() {
     return founder().snapshotAt(2, 5).terms(2).hardState(2, 0, 6).start();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0, true", "2, 0, false", "1, 1, false"})
+  void aSoleFounderWithImportedDataFollowsNoOtherFounding(
+      long voter, long configured, boolean refuses) {
+    var imported =
+        new SnapshotMetadata(id(1, 1), TestNode.voters(voter).at(id(configured, configured)));
+    TestNode node = TestNode.member(1, 1).snapshot(imported).hardState(1, 0, 1).start();
+    Peer other = Peer.of(2, 1).withFounding(new Founding(77, 2), true);
+
+    assertThat(node.raw().isOfOtherFounding(other.appends(5, id(1, 1), 2, 5))).isEqualTo(refuses);
+  }
+
+  @Test
+  void aFounderThatIsSentItsOwnImportFollowsTheSender() {
+    var imported = new SnapshotMetadata(id(1, 1), TestNode.voters(1));
+    Peer leader = Peer.of(2, 1).withFounding(new Founding(77, 2), true);
+    TestNode node = TestNode.outsider(1).start().receive(leader.offers(5, imported));
+    node.completeSnapshotFetch(new TestNode.SnapshotFile(imported, List.of("a")));
+    assertThat(node.commit()).isEqualTo(1);
+    assertThat(node.raw().isOfOtherFounding(leader.beats(5, id(1, 1)))).isFalse();
+
+    var restarted = TestNode.member(1, 1).snapshot(imported).hardState(5, 0, 1).start().raw();
+    restarted.startAsReplacement(false);
+    assertThat(restarted.isOfOtherFounding(leader.beats(5, id(1, 1)))).isFalse();
   }
 }

@@ -21,8 +21,10 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +89,9 @@ public final class DurableMachine {
 
   private volatile boolean isClosed;
   private long indexAheadOfOwnLog;
+
+  private Optional<Object> directoryKey = Optional.empty();
+  private long directoryCheckedNanos;
 
   /** A batch has begun and not ended. If it threw, the machine may hold a part of it. */
   private volatile boolean isInBatch;
@@ -206,12 +211,36 @@ public final class DurableMachine {
 
   /** A flush or checkpoint could make a part of a batch durable, or spread a discarded state. */
   private void requireSound() throws IOException {
+    if (!checkDirectory()) {
+      throw new IOException(files + " is gone");
+    }
     if (fence.isRaised()) {
       throw new IOException("this member's own state is being restored");
     }
     if (isInBatch || !health.suspension().isStateIntact()) {
       throw new IOException("this replica has stopped applying");
     }
+  }
+
+  /**
+   * Fails the group and returns false if its directory is gone. A database can flush to deleted
+   * files, and the log would then drop the only copy of their entries.
+   */
+  private boolean checkDirectory() {
+    directoryCheckedNanos = context.clock.nanoTime();
+    try {
+      if (directoryKey.isPresent() && !directoryKey.equals(files.key())) {
+        health.fail(
+            "its machine directory is gone",
+            new IOException(
+                files
+                    + " was deleted, replaced or unmounted while the database was open. Put it back, or start without it to fetch the state from a peer"));
+        return false;
+      }
+    } catch (IOException e) {
+      LOG.debug("group {}: cannot look up {}", health.id(), files, e);
+    }
+    return true;
   }
 
   MachineDirectory files() {
@@ -250,6 +279,8 @@ public final class DurableMachine {
       long index = machine.open(binding);
       requireWithinLog(index, lastIndex);
       binding.bind(index);
+      directoryKey = files.key();
+      directoryCheckedNanos = context.clock.nanoTime();
       onReplaced(index);
       if (!interrupted.isEmpty()) {
         finishInstall(interrupted.last());
@@ -451,6 +482,9 @@ public final class DurableMachine {
 
   /** The machine is about to apply a batch that is not empty. */
   public void onApplying(StateMachine.Batch<?> batch) {
+    if (context.clock.nanoTime() - directoryCheckedNanos >= TimeUnit.SECONDS.toNanos(1)) {
+      checkDirectory();
+    }
     isInBatch = true;
     given = batch.lastIndex();
     stored = batch.index(batch.size() - 1);

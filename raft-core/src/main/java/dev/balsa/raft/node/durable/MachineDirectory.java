@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -237,6 +238,15 @@ public final class MachineDirectory {
       for (long found : indexes(stage).headSet(index, true)) {
         FileTrees.delete(of(stage, found));
       }
+    }
+  }
+
+  /** Changes when the directory is replaced; empty if it is gone. */
+  Optional<Object> key() throws IOException {
+    try {
+      return Optional.of(DataFiles.keyOf(path.resolve(IDENTITY)));
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
     }
   }
 

@@ -11,11 +11,13 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.channels.ClosedByInterruptException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -328,5 +330,28 @@ class DurableStartTest {
         };
       }
     };
+  }
+
+  @Test
+  void theLogIsNotCompactedOnceTheMachineDirectoryIsGone() throws IOException {
+    cluster.start(FileTally::new).write(5);
+    Files.move(only.directory(), root.resolve("away"));
+    Files.createDirectories(only.directory().resolve("data"));
+
+    assertThatThrownBy(only::compact).isNotNull();
+
+    assertThat(only.machine.calls).doesNotContain("flush");
+    assertThatThrownBy(() -> only.node.terminated().getNow(null))
+        .hasMessageContaining("machine directory is gone");
+  }
+
+  @Test
+  void anInterruptedReadIsNoCorruptionWhateverTheMachineCallsIt() {
+    assertThat(
+            Failures.corruption(
+                new CorruptDataException("unreadable", new ClosedByInterruptException())))
+        .isNull();
+    assertThat(Failures.corruption(new CorruptDataException("unreadable", new IOException())))
+        .isNotNull();
   }
 }
