@@ -10,6 +10,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -117,8 +118,12 @@ final class OwnRefusals {
     if (refused.reason() == HandshakeRefusal.NOT_FOR_ME) {
       hasMetOther = true;
     }
+    boolean isOutvoted =
+        refused.reason() == HandshakeRefusal.WRONG_CLUSTER
+            && !refused.isRecovered()
+            && hasRestoredMajorityWithout(peer);
     if (refused.reason() == HandshakeRefusal.WRONG_INCARNATION
-        || refused.reason() == HandshakeRefusal.WRONG_CLUSTER) {
+        || (refused.reason() == HandshakeRefusal.WRONG_CLUSTER && !isOutvoted)) {
       onEarlierFounding(peer, refused);
     }
     PeerRefusalException end =
@@ -132,11 +137,13 @@ final class OwnRefusals {
               stopOrLog(
                   peer,
                   refused.reason(),
-                  !belongs() && !hasCompany && !isOnlyVoter(),
+                  !belongs() && !hasCompany && !isOnlyVoter() && !isOutvoted,
                   "it belongs to another cluster than "
                       + Long.toHexString(context.identity.clusterId())
                       + "; give this member the directory and the addresses of one cluster, or restore all members from the same backup"
-                      + (belongs() ? "" : ". It founds a group only when all founders accept it"));
+                      + (belongs() || isOutvoted
+                          ? ""
+                          : ". It founds a group only when all founders accept it"));
           case ALREADY_CONNECTED ->
               stopOrLog(
                   peer,
@@ -165,6 +172,27 @@ final class OwnRefusals {
     if (end != null) {
       context.state.fail("refused by member " + MemberId.text(peer), end);
     }
+  }
+
+  /**
+   * Whether this founder begins with a backup, and the founders that have not refused it are still
+   * a majority. It is no emptied directory, and one peer with another backup must not stop the
+   * rest.
+   */
+  private boolean hasRestoredMajorityWithout(long peer) {
+    for (PeerGroup group : groups.all()) {
+      long[] voters = group.membership().voters().toArray();
+      long refusing =
+          Arrays.stream(voters)
+              .filter(id -> id == peer || refusals.get(id) == HandshakeRefusal.WRONG_CLUSTER)
+              .count();
+      if (!isFounder(group.membership())
+          || group.status().snapshotIndex() == 0
+          || 2 * refusing >= voters.length) {
+        return false;
+      }
+    }
+    return groups.size() > 0;
   }
 
   /** The peer may hold a founding that this directory knows nothing of. */

@@ -241,18 +241,14 @@ class RestorationTest {
     OurMembers fresh = cluster("fresh", 3);
     for (int member = 2; member <= 3; member++) {
       assertThat(restore(files.get(0), fresh.identity(member))).isZero();
-      fresh.start(member, "new");
     }
-    put(to(fresh, 2), "c", "1", 0);
     List<String> flags = new ArrayList<>(fresh.identity(1));
     flags.addAll(isBumped ? List.of("--bump-revision=5", "--mark-compacted") : List.of());
     assertThat(restore(files.get(isBumped ? 0 : 1), flags)).isZero();
 
-    assertThatThrownBy(
-            () -> {
-              fresh.start(1, "new");
-              fresh.terminated(1).get(30, TimeUnit.SECONDS);
-            })
+    fresh.startAll();
+    put(to(fresh, 2), "c", "1", 0);
+    assertThatThrownBy(() -> fresh.terminated(1).get(30, TimeUnit.SECONDS))
         .hasMessageContaining("same backup");
 
     fresh.stop(1);
