@@ -5,6 +5,7 @@ import dev.balsa.remote.proto.AddRequest;
 import dev.balsa.remote.proto.CreateRequest;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.MoveRequest;
+import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.ShardReport;
 import dev.balsa.remote.proto.Target;
 import dev.balsa.remote.proto.VersionRequest;
@@ -15,7 +16,12 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -34,7 +40,12 @@ import picocli.CommandLine.ScopeType;
       ReplicaCommands.Halted.class,
       ReplicaCommands.Skip.class,
       ReplicaCommands.Replace.class,
-      ReplicaCommands.Restart.class
+      ReplicaCommands.Restart.class,
+      PlacementCommands.Recover.class,
+      PlacementCommands.Resize.class,
+      PlacementCommands.Unexpected.class,
+      PlacementCommands.Discard.class,
+      PlacementCommands.Reinstate.class
     },
     synopsisSubcommandLabel = "COMMAND",
     footer =
@@ -48,7 +59,7 @@ public final class AdminTool {
       paramLabel = "SECONDS",
       scope = ScopeType.INHERIT,
       description =
-          "How long to wait for a call, and to retry it; 30 by default. A running move, drain, check or replacement has no limit.")
+          "How long to wait for a call, and to retry it; 30 by default. A running move, resize, drain, check, replacement or recovery has no limit.")
   int timeoutSeconds = 30;
 
   @Option(
@@ -109,6 +120,14 @@ public final class AdminTool {
   }
 
   Calls connect(long group) throws InterruptedException {
+    Calls calls = survey(group);
+    if (group != 0) {
+      calls.survey().replicasOf(group); // refuses a group that runs nowhere
+    }
+    return calls;
+  }
+
+  private Calls survey(long group) throws InterruptedException {
     if (timeoutSeconds < 1) {
       throw new IllegalArgumentException(
           "--timeout must be at least 1 second, but is " + timeoutSeconds);
@@ -121,10 +140,36 @@ public final class AdminTool {
             host ->
                 terminal.warn(
                     "host " + host.getId() + " does not answer: " + survey.whySilent(host)));
-    if (group != 0) {
-      survey.replicasOf(group); // refuses a group that runs nowhere
-    }
     return calls;
+  }
+
+  /** The shards for which no running replica names any member, each with its hosts. */
+  private Map<Long, Set<Long>> deadShards(Calls calls, long group) throws InterruptedException {
+    Survey survey = calls.survey();
+    LongPredicate runs =
+        id -> survey.replicas.containsKey(id) && survey.group(id).getMembersCount() > 0;
+    Map<Long, Set<Long>> dead = new TreeMap<>();
+    survey.answered.forEach(
+        (id, host) ->
+            host.report()
+                .getShardProblemsMap()
+                .keySet()
+                .forEach(shard -> dead.computeIfAbsent(shard, any -> new TreeSet<>()).add(id)));
+    if (survey.newest().getSharded() && (group == 0 || !runs.test(group))) {
+      try {
+        for (ShardReport shard :
+            calls.placementOn(group == 0 ? survey.leader(0) : survey.any(0, 0)).getShardsList()) {
+          dead.put(shard.getId(), new TreeSet<>(shard.getHostsList()));
+        }
+      } catch (AdminException e) {
+        terminal.warn("shards whose hosts are all down are not listed: " + e.getMessage());
+      }
+    }
+    dead.keySet().removeIf(id -> runs.test(id) || (group != 0 && id != group));
+    if (group != 0 && dead.isEmpty()) {
+      survey.replicasOf(group); // refuses a group that does not exist
+    }
+    return dead;
   }
 
   static Target target(long group, long member) {
@@ -153,17 +198,24 @@ public final class AdminTool {
 
   @Command(description = "List the groups with leader, lag, feature level and application version.")
   void groups(@Mixin Group group) throws InterruptedException {
-    terminal.print(Listings.groups(connect(group.id).survey()));
+    Calls calls = survey(group.id);
+    terminal.print(Listings.groups(calls.survey(), deadShards(calls, group.id)));
   }
 
   @Command(description = "List each group's members with their lag.")
   void members(@Mixin Group group) throws InterruptedException {
-    terminal.print(Listings.members(connect(group.id).survey()));
+    Calls calls = survey(group.id);
+    terminal.print(Listings.members(calls.survey(), deadShards(calls, group.id)));
   }
 
   @Command(description = "List the shards with their placement and moves.")
   void shards() throws InterruptedException {
-    terminal.print(Listings.shards(connect(0).placement()));
+    Placement placement = connect(0).placement();
+    terminal.print(Listings.shards(placement));
+    if (placement.getUnexpectedCount() > 0) {
+      terminal.warn(
+          "hosts store replicas that the catalog does not expect; 'unexpected' lists them");
+    }
   }
 
   @Command(description = "List the unfinished repairs of corrupt or lost data.")
@@ -376,7 +428,7 @@ public final class AdminTool {
       calls.onLeader(id, stub -> stub.raiseFeatureLevel(target(id, 0)));
       terminal.progress("group " + id, "raised");
     }
-    terminal.print(Listings.groups(calls.refresh()));
+    terminal.print(Listings.groups(calls.refresh(), Map.of()));
   }
 
   @Command(

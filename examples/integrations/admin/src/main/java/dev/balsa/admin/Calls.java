@@ -4,8 +4,11 @@ package dev.balsa.admin;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.StoredReplica;
 import dev.balsa.remote.proto.Target;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -68,9 +71,39 @@ final class Calls {
     return retry(true, number -> rpc.start(timed(survey.any(number, avoided))).get());
   }
 
+  /** For a call that is safe to repeat and can take long. */
+  void onAnyUntimed(Rpc<Empty> rpc) throws InterruptedException {
+    retry(true, number -> rpc.start(endpoints.stub(survey.any(number, 0).address())).get());
+  }
+
   Placement placement() throws InterruptedException {
+    return read(stub -> stub.getPlacement(Empty.getDefaultInstance()));
+  }
+
+  /** One attempt, for listings that also work without a quorum. */
+  Placement placementOn(Survey.Host host) throws InterruptedException {
     try {
-      return onAny(0, stub -> stub.getPlacement(Empty.getDefaultInstance()));
+      return timed(host).getPlacement(Empty.getDefaultInstance()).get();
+    } catch (ExecutionException e) {
+      throw new AdminException(String.valueOf(AdminException.of(e).getMessage()));
+    }
+  }
+
+  List<StoredReplica> unexpected() throws InterruptedException {
+    if (survey.group(0).getFeatureLevel() >= 3) {
+      return placement().getUnexpectedList();
+    }
+    // Below that level each host knows only its own.
+    List<StoredReplica> all = new ArrayList<>();
+    for (Survey.Host host : survey.answered.values()) {
+      all.addAll(placementOn(host).getUnexpectedList());
+    }
+    return all;
+  }
+
+  <T> T read(Rpc<T> rpc) throws InterruptedException {
+    try {
+      return onAny(0, rpc);
     } catch (AdminException e) {
       throw new AdminException(String.valueOf(e.getMessage())); // a read has no unknown outcome
     }

@@ -7,8 +7,11 @@ import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.RepairReport;
 import dev.balsa.remote.proto.ShardReport;
+import dev.balsa.remote.proto.StoredReplica;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +52,7 @@ final class Listings {
     return table;
   }
 
-  static Table groups(Survey survey) {
+  static Table groups(Survey survey, Map<Long, Set<Long>> dead) {
     Table table =
         new Table(
             "group",
@@ -62,7 +65,13 @@ final class Listings {
             "level",
             "version",
             "strict");
+    dead.forEach(
+        (id, hosts) ->
+            table.add(id, null, null, null, List.copyOf(hosts), null, null, null, null, null));
     for (long id : survey.replicas.keySet()) {
+      if (dead.containsKey(id)) {
+        continue;
+      }
       GroupReport group = survey.group(id);
       table.add(
           id,
@@ -94,15 +103,28 @@ final class Listings {
     return id == 0 ? null : id;
   }
 
-  static Table members(Survey survey) {
+  static Table members(Survey survey, Map<Long, Set<Long>> dead) {
     Table table =
         new Table("group", "member", "role", "state", "lag", "applied", "snapshot", "problems");
+    dead.forEach(
+        (id, hosts) ->
+            hosts.forEach(
+                host ->
+                    table.add(
+                        id,
+                        host,
+                        null,
+                        absence(survey, id, host),
+                        null,
+                        null,
+                        null,
+                        problems(survey, id, host))));
     for (long id : survey.replicas.keySet()) {
       GroupReport group = survey.group(id);
       for (MemberReport member : group.getMembersList()) {
         Optional<GroupReport> own = Optional.ofNullable(survey.replicasOf(id).get(member.getId()));
         String role = member.getVoter() ? "voter" : "learner";
-        String absence = survey.answered.containsKey(member.getId()) ? "STOPPED" : "UNREACHABLE";
+        String absence = absence(survey, id, member.getId());
         table.add(
             id,
             member.getId(),
@@ -118,13 +140,35 @@ final class Listings {
   }
 
   private static @Nullable List<String> problems(Survey survey, long group, long member) {
-    GroupReport own = survey.replicasOf(group).get(member);
+    GroupReport own = survey.replicas.getOrDefault(group, Map.of()).get(member);
     Survey.Host host = survey.answered.get(member);
     String cause = host == null ? null : host.report().getShardProblemsMap().get(group);
     if (cause != null && (own == null || own.getHaltedIndex() == 0)) {
       return List.of(cause);
     }
     return own == null ? null : List.copyOf(own.getProblemsList());
+  }
+
+  private static String absence(Survey survey, long group, long host) {
+    if (survey.replicas.getOrDefault(group, Map.of()).containsKey(host)) {
+      return "EMPTY";
+    }
+    return survey.answered.containsKey(host) ? "STOPPED" : "UNREACHABLE";
+  }
+
+  static Table unexpected(List<StoredReplica> replicas) {
+    Table table = new Table("shard", "host", "founding", "term", "last", "members", "reason");
+    for (StoredReplica each : replicas) {
+      table.add(
+          each.getGroup(),
+          each.getHost(),
+          Long.toHexString(each.getFoundingId()),
+          each.getLastTerm(),
+          each.getLastIndex(),
+          List.copyOf(each.getMembersList()),
+          each.getProblem());
+    }
+    return table;
   }
 
   static Table shards(Placement placement) {

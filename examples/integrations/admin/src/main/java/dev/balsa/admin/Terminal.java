@@ -20,10 +20,7 @@ final class Terminal {
       description = "Print the result as a JSON array of objects.")
   private boolean isJson;
 
-  @Option(
-      names = "--yes",
-      scope = ScopeType.INHERIT,
-      description = "Do not ask before deleting, removing, raising, skipping or replacing.")
+  @Option(names = "--yes", scope = ScopeType.INHERIT, description = "Do not ask for confirmation.")
   private boolean isConfirmed;
 
   private final BufferedReader in;
@@ -43,6 +40,11 @@ final class Terminal {
     } else {
       table.print(out);
     }
+  }
+
+  /** Shows what a question is about. */
+  void explain(Table table) {
+    table.print(err);
   }
 
   void done(String result) {
@@ -65,14 +67,18 @@ final class Terminal {
   }
 
   void progress(ShardReport shard) {
-    if (shard.getTo() != 0) {
+    if (shard.getTo() != 0 || shard.getFrom() != 0) {
+      String hosts =
+          shard.getFrom() == 0
+              ? "adding host " + shard.getTo()
+              : shard.getTo() == 0
+                  ? "removing host " + shard.getFrom()
+                  : "host " + shard.getFrom() + " to " + shard.getTo();
       progress(
           "shard " + shard.getId(),
           shard.getPhase()
-              + ", host "
-              + shard.getFrom()
-              + " to "
-              + shard.getTo()
+              + ", "
+              + hosts
               + (shard.getProblem().isEmpty() ? "" : " (" + shard.getProblem() + ")"));
     }
   }

@@ -168,6 +168,47 @@ class AdminToolTest {
   }
 
   @Test
+  void recoversAndResizesOneGroupAtATime() throws Exception {
+    start(true);
+    run(0, "create 7 --hosts 1");
+    run(0, "create 8 --hosts 3");
+    var client = cluster.host(1).shards.client(7);
+    client.proposeOnce("first", 5L).get();
+    assertThat(column("resize 7 --hosts 1,2 --dry-run", "action")).containsExactly("keep", "copy");
+    fails(1, "resize 7 --hosts 1,2", "not confirmed");
+    fails(1, "resize 7 --hosts 9 --dry-run", "must be among the hosts");
+    fails(1, "resize 9 --hosts 1 --dry-run", "there is no shard 9");
+    fails(2, "recover seven", "'catalog'");
+    fails(1, "recover 7 --yes", "it has a quorum");
+    assertThat(column("shards", "hosts")).containsExactly("[1]", "[3]");
+    run(0, "resize 7 --hosts 1,2 --yes");
+    run(0, "resize catalog --hosts 1,2 --yes");
+
+    cluster.host(2).stop();
+    cluster.host(3).stop();
+    var catalog = cluster.host(1).shards.catalog();
+    var replica = cluster.host(1).shards.replica(7).get().node();
+    TestCluster.await(() -> catalog.status().leader() == 0 && replica.status().leader() == 0);
+    assertThat(column("recover catalog --dry-run --yes", "becomes"))
+        .containsExactly("source", "learner", "learner");
+    assertThat(errors).contains("are lost", "hosts [2, 3] must be stopped");
+    fails(1, "recover catalog", "not confirmed");
+    run(0, "recover catalog --yes");
+    run(0, "recover 7 --from 1 --yes");
+    assertThat(client.proposeOnce("second", 2L).get().value()).isEqualTo(7);
+    assertThat(column("members --group 8", "state")).containsExactly("UNREACHABLE");
+    assertThat(column("groups", "group")).contains("7", "8");
+
+    cluster.restart(2);
+    TestCluster.await(() -> column("unexpected", "host").equals(List.of("2")));
+    assertThat(column("reinstate 7 --host 2 --dry-run", "members")).containsExactly("[1,2]");
+    fails(1, "discard 7 --host 1 --yes", "no unexpected replica");
+    fails(1, "discard 7 --host 2", "not confirmed");
+    run(0, "discard 7 --host 2 --yes");
+    TestCluster.await(() -> column("unexpected", "host").isEmpty());
+  }
+
+  @Test
   void skipsTheCommandThatHaltsAShard() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1,2,3");

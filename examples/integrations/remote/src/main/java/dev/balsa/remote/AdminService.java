@@ -16,6 +16,7 @@ import dev.balsa.remote.proto.HaltReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.RecoveryReport;
 import dev.balsa.remote.proto.SkipRequest;
 import dev.balsa.remote.proto.SnapshotReport;
 import dev.balsa.remote.proto.Target;
@@ -62,7 +63,11 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         Action.INSPECT,
         0,
         out,
-        () -> shards().list().thenCombine(shards().hosts(), Reports::placement));
+        () ->
+            shards()
+                .list()
+                .thenCombine(shards().hosts(), Reports::placement)
+                .thenCombine(shards().unexpectedReplicas(), StoredReplicas::addTo));
   }
 
   @Override
@@ -263,6 +268,55 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     change("CancelDrain", in, 0, out, () -> shards().cancelDrain(in.getMember()));
   }
 
+  @Override
+  public void resize(CreateRequest in, StreamObserver<Empty> out) {
+    Set<Long> hosts = Set.copyOf(in.getHostsList());
+    change(
+        "Resize",
+        in,
+        in.getShard(),
+        out,
+        () ->
+            in.getShard() == Shards.CATALOG_GROUP
+                ? shards().setCatalogVoters(hosts)
+                : shards().resize(in.getShard(), hosts));
+  }
+
+  @Override
+  public void planRecovery(Target in, StreamObserver<RecoveryReport> out) {
+    serve(
+        Action.INSPECT,
+        in.getGroup(),
+        out,
+        () ->
+            shards().planRecovery(in.getGroup(), in.getMember()).thenApply(StoredReplicas::report));
+  }
+
+  @Override
+  public void recover(RecoveryReport in, StreamObserver<Empty> out) {
+    change("Recover", in, in.getGroup(), out, () -> shards().recover(StoredReplicas.plan(in)));
+  }
+
+  @Override
+  public void discardReplica(Target in, StreamObserver<Empty> out) {
+    change(
+        "DiscardReplica",
+        in,
+        in.getGroup(),
+        out,
+        () -> shards().discardReplica(in.getGroup(), in.getMember()));
+  }
+
+  @Override
+  public void reinstateReplica(Target in, StreamObserver<Empty> out) {
+    change(
+        "ReinstateReplica",
+        in,
+        in.getGroup(),
+        out,
+        () -> shards().reinstateReplica(in.getGroup(), in.getMember()));
+  }
+
   private Shards<?, ?, ?> shards() {
     return groups.requireShards();
   }
@@ -279,7 +333,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     // The catalog's placement would no longer match the group.
     if (groups.shards() != null && group <= Shards.CATALOG_GROUP) {
       throw new IllegalArgumentException(
-          "the catalog chooses its own voters and the members of shards; use move or drain");
+          "the catalog chooses its own voters and the members of shards; use move or drain, or resize");
     }
     return groups.node(group).changeMembership(change);
   }

@@ -15,6 +15,8 @@ import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.proto.AdminGrpc;
+import dev.balsa.remote.proto.CreateRequest;
+import dev.balsa.remote.proto.RecoveryReport;
 import dev.balsa.remote.proto.SkipRequest;
 import dev.balsa.remote.proto.Target;
 import org.junit.jupiter.api.Test;
@@ -64,6 +66,12 @@ class ReplicaAdministrationTest extends RemoteFixture {
     var admin = AdminGrpc.newBlockingStub(channel(host.server));
     assertOnWire(() -> admin.getHalted(SECOND), "refused", "PERMISSION_DENIED");
     assertOnWire(() -> admin.check(SECOND), "refused", "PERMISSION_DENIED");
+    assertOnWire(
+        () -> admin.recover(RecoveryReport.getDefaultInstance()), "refused", "PERMISSION_DENIED");
+    assertOnWire(
+        () -> admin.resize(CreateRequest.getDefaultInstance()), "refused", "PERMISSION_DENIED");
+    assertOnWire(() -> admin.discardReplica(SECOND), "refused", "PERMISSION_DENIED");
+    assertOnWire(() -> admin.reinstateReplica(SECOND), "refused", "PERMISSION_DENIED");
     assertOnWire(
         () -> admin.skip(SkipRequest.getDefaultInstance()), "refused", "PERMISSION_DENIED");
     assertOnWire(() -> admin.replaceState(SECOND), "refused", "PERMISSION_DENIED");

@@ -143,6 +143,11 @@ public final class TestCluster implements AutoCloseable {
     return launch(hosts.size(), null);
   }
 
+  /** Starts a stopped host of a sharded service again. */
+  public void restart(int id) throws IOException {
+    launch(id, null);
+  }
+
   private Host launch(int id, Members founders) throws IOException {
     Host it = host(id);
     var builder =

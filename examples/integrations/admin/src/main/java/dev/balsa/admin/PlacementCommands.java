@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.remote.proto.CreateRequest;
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.MemberReport;
+import dev.balsa.remote.proto.Placement;
+import dev.balsa.remote.proto.RecoveryReport;
+import dev.balsa.remote.proto.StoredReplica;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The commands that resize or recover one group, and settle replicas that the catalog does not
+ * expect.
+ */
+@NullMarked
+final class PlacementCommands {
+  private PlacementCommands() {}
+
+  /** Prints its plan, and carries it out once that is confirmed. */
+  abstract static class Planned extends ReplicaCommands.Subcommand {
+    @Option(names = "--dry-run", description = "Show the plan, and change nothing.")
+    boolean isDryRun;
+
+    boolean isConfirmed(Table plan, List<String> warnings, String consequence) throws IOException {
+      if (isDryRun) {
+        tool.terminal.print(plan);
+      } else {
+        tool.terminal.explain(plan);
+      }
+      warnings.forEach(tool.terminal::warn);
+      if (!isDryRun) {
+        tool.terminal.confirm(consequence);
+      }
+      return !isDryRun;
+    }
+  }
+
+  abstract static class OnShardOrCatalog extends Planned {
+    @Parameters(paramLabel = "SHARD", description = "A shard's id, or 'catalog'.")
+    String name = "";
+
+    long group(Survey survey) {
+      if (!survey.newest().getSharded()) {
+        throw new AdminException(
+            "this service has one group and no shards; use add and remove, or 'wal force-membership' after a lost quorum");
+      }
+      try {
+        return name.equals("catalog") ? survey.newest().getMainGroup() : Long.parseLong(name);
+      } catch (NumberFormatException e) {
+        throw new IllegalArgumentException(
+            "SHARD must be a shard's id or 'catalog', but is '" + name + "'", e);
+      }
+    }
+
+    String subject() {
+      return name.equals("catalog") ? "the catalog" : "shard " + name;
+    }
+  }
+
+  @Command(
+      name = "recover",
+      description = "Recover a shard or the catalog from a lost quorum. Writes may be lost.")
+  static final class Recover extends OnShardOrCatalog {
+    @Option(
+        names = "--from",
+        paramLabel = "HOST",
+        description = "The replica to continue from; by default the furthest.")
+    long from;
+
+    @Override
+    public Integer call() throws InterruptedException, IOException {
+      Calls calls = tool.connect(0);
+      long id = group(calls.survey());
+      RecoveryReport plan = calls.read(stub -> stub.planRecovery(AdminTool.target(id, from)));
+      Table table = new Table("host", "becomes", "term", "last", "commit", "problem");
+      for (StoredReplica each : plan.getReplicasList()) {
+        table.add(
+            each.getHost(),
+            roleOf(plan, each.getHost()),
+            each.getLastTerm(),
+            each.getLastIndex(),
+            each.getCommit(),
+            each.getProblem());
+      }
+      for (long host : plan.getUnreachableList()) {
+        table.add(host, roleOf(plan, host), null, null, null, "unreachable");
+      }
+      String what = subject() + " from host " + plan.getSource();
+      if (isConfirmed(
+          table,
+          plan.getWarningsList(),
+          "recovers " + what + ", and confirms that the unreachable hosts are stopped")) {
+        calls.onAnyUntimed(stub -> stub.recover(plan));
+        tool.terminal.done("recovered " + what + "; its voters are hosts " + plan.getVotersList());
+      }
+      return 0;
+    }
+
+    private static @Nullable String roleOf(RecoveryReport plan, long host) {
+      if (plan.getVotersList().contains(host)) {
+        return host == plan.getSource() ? "source" : "voter";
+      }
+      return plan.getLearnersList().contains(host) ? "learner" : null;
+    }
+  }
+
+  @Command(name = "resize", description = "Set the hosts of a shard, or the voters of the catalog.")
+  static final class Resize extends OnShardOrCatalog {
+    @Option(
+        names = "--hosts",
+        required = true,
+        split = ",",
+        paramLabel = "HOST",
+        description = "All of them, afterwards.")
+    Set<Long> hosts = new TreeSet<>();
+
+    @Override
+    public Integer call() throws InterruptedException, IOException {
+      Calls calls = tool.connect(0);
+      long id = group(calls.survey());
+      HostReport cluster = calls.survey().newest();
+      List<Long> known = cluster.getHostsList().stream().map(MemberReport::getId).toList();
+      if (hosts.isEmpty() || !known.containsAll(hosts)) {
+        throw new AdminException(
+            "--hosts " + hosts + " must be among the hosts " + known + "; see 'add'");
+      }
+      boolean isCatalog = id == cluster.getMainGroup();
+      List<Long> now =
+          isCatalog
+              ? cluster.getHostsList().stream()
+                  .filter(MemberReport::getVoter)
+                  .map(MemberReport::getId)
+                  .toList()
+              : hostsOf(calls.placement(), id);
+      Table table = new Table("host", "action");
+      String enters = isCatalog ? "promote" : "copy";
+      String leaves = isCatalog ? "demote" : "delete";
+      Stream.concat(now.stream(), hosts.stream())
+          .distinct()
+          .sorted()
+          .forEach(
+              host ->
+                  table.add(
+                      host, !now.contains(host) ? enters : hosts.contains(host) ? "keep" : leaves));
+      List<String> warnings =
+          hosts.size() < 3
+              ? List.of("with fewer than 3 voters, " + subject() + " stops if any of them fails")
+              : List.of();
+      String what = subject() + " to hosts " + new TreeSet<>(hosts);
+      if (isConfirmed(table, warnings, "resizes " + what)) {
+        calls.watch(
+            0,
+            stub -> stub.resize(CreateRequest.newBuilder().setShard(id).addAllHosts(hosts).build()),
+            placement ->
+                placement.getShardsList().stream()
+                    .filter(each -> each.getId() == id)
+                    .forEach(tool.terminal::progress));
+        tool.terminal.done("resized " + what);
+      }
+      return 0;
+    }
+
+    private static List<Long> hostsOf(Placement placement, long id) {
+      return placement.getShardsList().stream()
+          .filter(each -> each.getId() == id)
+          .findFirst()
+          .orElseThrow(
+              () -> new AdminException("there is no shard " + id + "; 'shards' lists them"))
+          .getHostsList();
+    }
+  }
+
+  @Command(
+      name = "unexpected",
+      description = "List the stored replicas that the catalog does not expect.")
+  static final class Unexpected extends ReplicaCommands.Subcommand {
+    @Override
+    public Integer call() throws InterruptedException {
+      tool.terminal.print(Listings.unexpected(tool.connect(0).unexpected()));
+      return 0;
+    }
+  }
+
+  abstract static class OnUnexpected extends Planned {
+    @Parameters(paramLabel = "SHARD")
+    long shard;
+
+    @Option(
+        names = "--host",
+        required = true,
+        paramLabel = "ID",
+        description = "The replica's host.")
+    long host;
+
+    /** Runs the call on the replica's host, if the replica is listed and the operator confirms. */
+    int settle(String consequence, Calls.Rpc<Empty> rpc, String result)
+        throws InterruptedException, IOException {
+      Calls calls = tool.connect(0);
+      List<StoredReplica> found =
+          calls.unexpected().stream()
+              .filter(each -> each.getGroup() == shard && each.getHost() == host)
+              .toList();
+      if (found.isEmpty()) {
+        throw new AdminException(
+            "host %s has no unexpected replica of shard %s; 'unexpected' lists them"
+                .formatted(host, shard));
+      }
+      if (isConfirmed(Listings.unexpected(found), List.of(), consequence)) {
+        calls.onHost(calls.survey().answered.getOrDefault(host, calls.survey().any(0, 0)), rpc);
+        tool.terminal.done(result + " the replica of shard " + shard + " on host " + host);
+      }
+      return 0;
+    }
+  }
+
+  @Command(name = "discard", description = "Delete an unexpected replica and its data.")
+  static final class Discard extends OnUnexpected {
+    @Override
+    public Integer call() throws InterruptedException, IOException {
+      return settle(
+          "deletes that replica, which may hold writes that the shard lacks",
+          stub -> stub.discardReplica(AdminTool.target(shard, host)),
+          "discarded");
+    }
+  }
+
+  @Command(
+      name = "reinstate",
+      description = "Place a shard on an unexpected replica and its fellow members.")
+  static final class Reinstate extends OnUnexpected {
+    @Override
+    public Integer call() throws InterruptedException, IOException {
+      return settle(
+          "serves the shard from that replica, without the writes that it lacks; other copies keep their files",
+          stub -> stub.reinstateReplica(AdminTool.target(shard, host)),
+          "reinstated");
+    }
+  }
+}
