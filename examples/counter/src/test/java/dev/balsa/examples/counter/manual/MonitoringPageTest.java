@@ -63,6 +63,7 @@ class MonitoringPageTest {
                     List.of(int.class, long.class, boolean.class).contains(method.getReturnType()))
             .map(Method::getName)
             .filter(name -> !name.startsWith("can")) // a capability
+            .filter(name -> !name.equals("checkFilesInPlace")) // an action
             .filter(name -> !name.equals("maxEntryBytes"))); // an option
   }
 
