@@ -32,6 +32,8 @@ import java.util.List;
  * came in meanwhile shares one AppendEntries for each follower, and the commit index rides along.
  */
 final class Replicator {
+  private static final int MAX_REPEATED_PROBE_BYTES = 16 << 10;
+
   private final Raft raft;
   private final ProgressTracker tracker;
   private final Departed departed;
@@ -386,15 +388,21 @@ final class Replicator {
   }
 
   private void sendAppend(Progress peer, List<Entry> entries) {
+    long bytes = 0;
+    for (int i = 0; i < entries.size(); i++) {
+      bytes += entries.get(i).bytes();
+    }
+    if (peer.wasProbed() && bytes > MAX_REPEATED_PROBE_BYTES) {
+      // The first copy may still be crossing a slow link, overtaken by heartbeats. If it was lost,
+      // the answer to an empty probe starts replication just as well.
+      sendAppend(peer, List.of());
+      return;
+    }
     RaftLog log = raft.log();
     long prev = peer.next() - 1;
     long commit = log.commitIndex();
     raft.out().send(new AppendEntries(routeTo(peer), raft.term(), log.idAt(prev), entries, commit));
     long last = prev + entries.size();
-    long bytes = 0;
-    for (int i = 0; i < entries.size(); i++) {
-      bytes += entries.get(i).bytes();
-    }
     peer.onAppendSent(last, bytes);
     peer.onCommitSent(Math.min(commit, last));
   }

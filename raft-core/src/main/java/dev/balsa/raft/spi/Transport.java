@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import dev.balsa.raft.message.AppendEntries;
+import dev.balsa.raft.message.ChangeMembership;
+import dev.balsa.raft.message.ChangeMembershipResponse;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -13,7 +18,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Carries messages between members: unreliable, like the network under it. Messages to one peer
- * arrive in order or not at all.
+ * arrive in order or not at all, except as {@link #mayOvertake} allows.
  *
  * <p><b>Threads.</b> {@link #send} and {@link #flush} never block, and are called by a host's loop
  * and log worker at the same time: the latter sends acknowledgements itself, which saves a
@@ -22,6 +27,19 @@ import java.util.concurrent.ScheduledExecutorService;
  * own threads.
  */
 public interface Transport extends AutoCloseable {
+  /**
+   * Whether this message may be sent ahead of waiting ones for which this is false. A transport
+   * should do so, or entries on a slow link delay heartbeats and cause elections. The other
+   * messages need to keep their order only within their group, and must not overtake these.
+   */
+  static boolean mayOvertake(Message message) {
+    return !(message instanceof AppendEntries
+        || message instanceof Propose
+        || message instanceof RepairResponse
+        || message instanceof ChangeMembership
+        || message instanceof ChangeMembershipResponse);
+  }
+
   /**
    * Opens the listening port and begins to deliver.
    *
@@ -83,7 +101,8 @@ public interface Transport extends AutoCloseable {
 
   /**
    * Queues a message for {@code message.to()}. If there is no connection or its buffer is full, the
-   * message is dropped and the listener told once that the peer is unreachable.
+   * message is dropped and the listener told once that the peer is unreachable. A transport that is
+   * only slow may drop entries without that report.
    */
   void send(long group, Message message);
 

@@ -233,6 +233,11 @@ public final class Progress {
     return (probes & (probes - 1)) != 0;
   }
 
+  /** Whether a probe at {@code next} was sent and has not been answered. */
+  public boolean wasProbed() {
+    return probes > 0;
+  }
+
   /** Whether nothing may be sent for now. */
   public boolean isPaused() {
     return fetching

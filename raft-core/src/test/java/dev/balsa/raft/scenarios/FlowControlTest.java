@@ -94,6 +94,20 @@ class FlowControlTest {
     assertThat(takeAppendsTo(leader, 3)).as("it has taken none of them").isEqualTo(1);
   }
 
+  @Test
+  void aLargeProbeIsNotRepeatedWhileItMayStillBeOnTheLink() {
+    TestNode leader = leader();
+    leader.raw().unreachable(3);
+    leader.propose("x".repeat(20_000));
+    assertThat(takeAppendsTo(leader, 3)).isEqualTo(1);
+    for (int i = 0; i < 20; i++) {
+      leader.receive(leader.peer(3).answersBeat(1, 0));
+      assertThat(leader.takeOnly(AppendEntries.class).entries()).isEmpty();
+    }
+    leader.receive(leader.peer(3).accepts(1, 1));
+    assertThat(leader.takeOnly(AppendEntries.class).entries()).as("it was lost").hasSize(1);
+  }
+
   /** Others may commit faster than its disk writes; what it owes the disk is in memory. */
   @Test
   void whatTheLeadersOwnDiskOwesCountsAsUncommitted() {

@@ -4,6 +4,7 @@ package dev.balsa.raft.netty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.netty.address.Address;
+import dev.balsa.raft.netty.flow.PacedFrames;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.support.LimitedLog;
 import dev.balsa.raft.netty.wire.FrameDecoder;
@@ -266,10 +267,14 @@ final class Acceptor extends ByteToMessageDecoder {
   }
 
   private void accept(ChannelHandlerContext ctx, int maxFrameBytes, ChannelHandler handler) {
-    ctx.writeAndFlush(Handshakes.acceptance(ctx.alloc(), wiring.self(), version))
+    boolean pacing = handler instanceof IncomingMessages;
+    ctx.writeAndFlush(Handshakes.acceptance(ctx.alloc(), wiring.self(), version, pacing))
         .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
     ChannelPipeline pipeline = ctx.pipeline();
     pipeline.addLast(new FrameDecoder(maxFrameBytes));
+    if (pacing) {
+      pipeline.addLast(new PacedFrames(maxFrameBytes));
+    }
     pipeline.addLast(handler);
     pipeline.remove(this);
   }

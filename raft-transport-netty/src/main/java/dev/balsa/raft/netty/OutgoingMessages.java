@@ -2,6 +2,8 @@
 package dev.balsa.raft.netty;
 
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.netty.flow.Pacer;
+import dev.balsa.raft.netty.flow.Queued;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.support.LimitedLog;
 import dev.balsa.raft.netty.wire.FrameDecoder;
@@ -12,26 +14,43 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 
 /**
  * An established connection to a peer: encodes what its {@link PeerLink} has queued, as many
  * messages as fit into one buffer, with one flush for all; and asks for signs of life.
  */
-final class OutgoingMessages extends ChannelInboundHandlerAdapter {
+final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pacer.Output {
   /** How much is encoded into one buffer, in bytes; a longer message has one of its own. */
   private static final int BATCH_BYTES = 256 << 10;
+
+  /** Space for the mark that may follow a frame. */
+  private static final int MARK_BYTES = FrameDecoder.LENGTH_BYTES + 1;
 
   private final Wiring wiring;
   private final PeerLink link;
   private final Counters.Peer counters;
+  private final Pacer pacer;
+
+  /** False for a peer of an earlier release, which is sent everything whole and in order. */
+  private final boolean isPaced;
+
+  /** The frames that the channel has not been given yet; null outside {@link #drain}. */
+  private ByteBuf batch;
+
+  /** The length of the latest frame. */
+  private int frameLength;
+
   private Channel channel;
   private Future<?> pings;
   private long lastSignNanos;
 
-  OutgoingMessages(Wiring wiring, PeerLink link, Counters.Peer counters) {
+  OutgoingMessages(Wiring wiring, PeerLink link, Counters.Peer counters, boolean isPaced) {
     this.wiring = wiring;
     this.link = link;
     this.counters = counters;
+    this.isPaced = isPaced;
+    this.pacer = new Pacer(this, wiring.options().maxQueuedBytes);
   }
 
   void addTo(Channel channel) {
@@ -45,20 +64,27 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
     channel.pipeline().addLast(this);
   }
 
+  /** The bytes of forwarded commands that wait for the link. For any thread. */
+  long forwardedBytes() {
+    return pacer.forwardedBytes();
+  }
+
   /** Writes what is queued, as long as the socket keeps up. */
   void drain() {
-    ByteBuf batch = null;
+    long now = System.nanoTime();
     boolean drained = false;
-    while (channel.isWritable()) {
-      PeerLink.Queued next = link.poll();
+    while (!drained && channel.isWritable()) {
+      Queued next = link.poll();
       if (next == null) {
-        drained = true;
-        break;
+        drained = !pacer.sendNext(now);
+      } else if (isPaced) {
+        pacer.add(next, now);
+      } else {
+        write(next);
       }
-      batch = add(batch, next);
     }
     if (batch != null) {
-      channel.write(batch, channel.voidPromise());
+      writeBatch();
       channel.flush();
     }
     if (drained && channel.isWritable()) {
@@ -66,7 +92,24 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private ByteBuf add(ByteBuf batch, PeerLink.Queued next) {
+  private void writeBatch() {
+    ByteBuf full = batch;
+    batch = null;
+    channel.write(full, channel.voidPromise());
+  }
+
+  @Override
+  public int write(Queued next) {
+    return encodeTo(next, this::frame) == null ? 0 : frameLength;
+  }
+
+  @Override
+  public ByteBuf encode(Queued next) {
+    return encodeTo(next, channel.alloc()::directBuffer);
+  }
+
+  /** Writes the message to the buffer given for its size; null if it cannot be sent. */
+  private ByteBuf encodeTo(Queued next, IntFunction<ByteBuf> buffers) {
     Wire.Envelope head;
     long size;
     try {
@@ -74,32 +117,41 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
       size = ProtobufMessageCodec.size(head, next.message());
     } catch (IllegalArgumentException e) {
       notSent(next, e.getMessage());
-      return batch;
+      return null;
     }
     int limit = wiring.options().maxFrameBytes;
     if (size > limit) {
       notSent(
           next, size + " bytes, and frames may have " + limit + "; raise maxFrameBytes everywhere");
-      return batch;
+      return null;
     }
-    int frame = FrameDecoder.LENGTH_BYTES + (int) size;
-    ByteBuf out = batch;
-    if (out != null && out.readableBytes() + frame > BATCH_BYTES) {
-      channel.write(out, channel.voidPromise());
-      out = null;
-    }
-    if (out == null) {
-      long wanted = Math.min(BATCH_BYTES, frame + link.queuedBytes());
-      out = channel.alloc().directBuffer((int) Math.max(frame, wanted));
-    }
-    out.writeInt((int) size);
+    ByteBuf out = buffers.apply((int) size);
     ProtobufMessageCodec.writeTo(out, head, next.message());
     counters.messagesSent.increment();
-    counters.bytesSent.add(frame);
+    counters.bytesSent.add(FrameDecoder.LENGTH_BYTES + size);
     return out;
   }
 
-  private void notSent(PeerLink.Queued next, String problem) {
+  @Override
+  public ByteBuf frame(int length) {
+    frameLength = FrameDecoder.LENGTH_BYTES + length;
+    if (batch != null && batch.writableBytes() < frameLength) {
+      writeBatch();
+    }
+    if (batch == null) {
+      long wanted = Math.min(BATCH_BYTES, frameLength + link.queuedBytes());
+      batch = channel.alloc().directBuffer((int) Math.max(frameLength, wanted) + MARK_BYTES);
+    }
+    return batch.writeInt(length);
+  }
+
+  /** Not reported as unreachable: every group would resend what still waits here. */
+  @Override
+  public void onDropped() {
+    counters.dropped.increment();
+  }
+
+  private void notSent(Queued next, String problem) {
     link.drop(1);
     String peer = "member " + MemberId.text(link.id());
     String what = "cannot send " + next.message().type() + " to " + peer;
@@ -123,9 +175,12 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    // The other side says nothing but that it is there.
     lastSignNanos = System.nanoTime();
+    pacer.onReceived((ByteBuf) message, lastSignNanos);
     ReferenceCountUtil.release(message);
+    if (isPaced) {
+      drain();
+    }
   }
 
   @Override
@@ -138,6 +193,9 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) {
     pings.cancel(false);
+    pacer.close();
+    ReferenceCountUtil.release(batch);
+    batch = null;
     link.onInactive(this);
   }
 

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.Propose;
-import dev.balsa.raft.message.RepairResponse;
-import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.TransportMetrics.PeerMetrics;
 import dev.balsa.raft.netty.address.Address;
+import dev.balsa.raft.netty.flow.Queued;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.wire.Handshakes;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
@@ -41,12 +38,6 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
   private static final Logger LOG = LoggerFactory.getLogger(NettyTransport.class);
 
-  /** What a queued message is taken to cost beyond its payloads, in bytes. */
-  private static final int OVERHEAD_BYTES = 128;
-
-  /** A message on its way to the event loop. */
-  record Queued(long group, Message message, int bytes) {}
-
   private final Wiring wiring;
   private final long id;
   private final EventLoop loop;
@@ -61,11 +52,11 @@ final class PeerLink {
   private volatile boolean connected;
   private volatile boolean closed;
   private volatile Address address;
+  private volatile OutgoingMessages handler;
 
   // All below is the event loop's.
   private Dial dial;
   private Channel channel;
-  private OutgoingMessages handler;
   private Future<?> redial;
   private int failures;
   private long connectedNanos;
@@ -101,36 +92,22 @@ final class PeerLink {
   /** Whether a message would leave, as far as is known. For any thread. */
   boolean isOpen() {
     // Half a queue has room for whatever comes next; a fuller one might drop it.
-    return connected && queuedBytes.get() <= wiring.options().maxQueuedBytes / 2;
+    OutgoingMessages open = handler;
+    long paced = open == null ? 0 : open.forwardedBytes();
+    return connected && queuedBytes.get() + paced <= wiring.options().maxQueuedBytes / 2;
   }
 
   /** Queues a message, or drops it if too much is queued. */
   void offer(long group, Message message) {
-    int bytes = bytes(message);
+    Queued queued = new Queued(group, message);
+    int bytes = queued.bytes();
     long limit = wiring.options().maxQueuedBytes;
     if (closed || queuedBytes.get() > 0 && queuedBytes.get() + bytes > limit) {
       drop(1);
       return;
     }
     queuedBytes.addAndGet(bytes);
-    queue.add(new Queued(group, message, bytes));
-  }
-
-  private static int bytes(Message message) {
-    long bytes = OVERHEAD_BYTES;
-    if (message instanceof AppendEntries append) {
-      for (int i = 0; i < append.entries().size(); i++) {
-        Entry entry = append.entries().get(i);
-        bytes += entry.bytes();
-      }
-    } else if (message instanceof RepairResponse response) {
-      bytes += response.entries().stream().mapToLong(Entry::bytes).sum();
-    } else if (message instanceof Propose propose) {
-      for (byte[] payload : propose.payloads()) {
-        bytes += Entry.OVERHEAD_BYTES + payload.length;
-      }
-    }
-    return (int) Math.min(Integer.MAX_VALUE, bytes);
+    queue.add(queued);
   }
 
   /** Writes what is queued; from another thread, wakes the event loop unless somebody has. */
@@ -289,9 +266,10 @@ final class PeerLink {
   }
 
   private void connected(Channel channel) {
+    boolean isPaced = dial.acceptsPacing();
     dial = null;
     this.channel = channel;
-    handler = new OutgoingMessages(wiring, this, counters);
+    handler = new OutgoingMessages(wiring, this, counters, isPaced);
     connectedNanos = System.nanoTime();
     connected = true;
     reported.set(false);

@@ -12,7 +12,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Test;
 
-/** Dependencies point one way: {@code netty > {wire > proto, tls > address > support}}. */
+/** Dependencies point one way: {@code netty > {flow, wire > proto, tls > address > support}}. */
 class LayersTest {
   private static final String ROOT = "dev.balsa.raft.netty";
   private static final JavaClasses CLASSES =
@@ -28,6 +28,8 @@ class LayersTest {
         .definedBy(ROOT)
         .layer("wire")
         .definedBy(ROOT + ".wire")
+        .layer("flow")
+        .definedBy(ROOT + ".flow")
         .layer("address")
         .definedBy(ROOT + ".address")
         .layer("support")
@@ -42,6 +44,8 @@ class LayersTest {
         .mayOnlyAccessLayers("proto")
         .whereLayer("address")
         .mayOnlyAccessLayers("support")
+        .whereLayer("flow")
+        .mayNotAccessAnyLayer()
         .whereLayer("support")
         .mayNotAccessAnyLayer()
         .whereLayer("tls")

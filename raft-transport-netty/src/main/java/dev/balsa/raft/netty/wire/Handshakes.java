@@ -135,7 +135,14 @@ public final class Handshakes {
 
   /** The answer to one who is accepted. */
   public static ByteBuf acceptance(ByteBufAllocator allocator, LogIdentity self, int version) {
-    return frame(allocator, reply(self).setVersion(version).build().toByteArray());
+    return acceptance(allocator, self, version, false);
+  }
+
+  /** The same, stating whether the dialer may pace its messages. */
+  public static ByteBuf acceptance(
+      ByteBufAllocator allocator, LogIdentity self, int version, boolean pacing) {
+    return frame(
+        allocator, reply(self).setVersion(version).setPacing(pacing).build().toByteArray());
   }
 
   /** The answer to one who is refused for this reason. */

@@ -156,11 +156,20 @@ public final class SimulatedNetwork {
 
     /** When the last byte that it has been given leaves. */
     private long busyUntil;
+
+    /** The same, and the last arrival, for the frames that overtake entries. */
+    private long urgentUntil;
+
+    private long lastUrgentArrival;
   }
 
   private static final long MAX_STRAY_NANOS = 30_000_000_000L;
   private static final long MAX_REPLAY_NANOS = 1_000_000_000L;
   private static final long MAX_PIECE_NANOS = 40_000_000;
+
+  /** The queue that a paced link keeps: 15 % of the shortest election timeout, as by default. */
+  private static final long WINDOW_NANOS = 24_000_000;
+
   private static final int HISTORY = 1_250;
 
   /**
@@ -283,6 +292,8 @@ public final class SimulatedNetwork {
         wire.resets++;
         wire.busyUntil = 0;
         wire.lastArrival = 0;
+        wire.urgentUntil = 0;
+        wire.lastUrgentArrival = 0;
       }
     }
   }
@@ -406,8 +417,8 @@ public final class SimulatedNetwork {
     scheduler.after(delayNanos, () -> deliver(frame));
   }
 
-  /** Puts a frame on the wire. */
-  void send(Frame frame) {
+  /** Puts a frame on the wire. On a throttled one, an urgent frame overtakes those that are not. */
+  void send(Frame frame, boolean isUrgent) {
     if (sent % REMEMBERED == 0) {
       history[(int) (sent / REMEMBERED % HISTORY)] = frame;
     }
@@ -421,9 +432,9 @@ public final class SimulatedNetwork {
       return;
     }
     Frame arriving = chance.oneIn(conditions.corruptOneIn) ? damaged(frame) : frame;
-    deliverLater(wire, arriving);
+    deliverLater(wire, arriving, isUrgent);
     if (chance.oneIn(conditions.duplicateOneIn)) {
-      deliverLater(wire, frame);
+      deliverLater(wire, frame, isUrgent);
     }
     if (chance.oneIn(conditions.strayOneIn)) {
       long delay = chance.between(conditions.maxDelayNanos, MAX_STRAY_NANOS);
@@ -442,14 +453,22 @@ public final class SimulatedNetwork {
     return new Frame(frame.from(), frame.to(), damaged);
   }
 
-  private void deliverLater(Wire wire, Frame frame) {
-    long arrival =
-        scheduler.now()
-            + drawDelay()
-            + wire.latencyNanos
-            + occupy(frame.from(), frame.to(), frame.bytes().length);
+  private void deliverLater(Wire wire, Frame frame, boolean isUrgent) {
+    long now = scheduler.now();
+    long wait = occupy(frame.from(), frame.to(), frame.bytes().length);
+    boolean overtakes = isUrgent && wire.bytesPerSecond > 0;
+    if (overtakes) {
+      wire.urgentUntil =
+          Math.max(wire.urgentUntil, now)
+              + frame.bytes().length * 1_000_000_000L / wire.bytesPerSecond;
+      wait = Math.min(wait, wire.urgentUntil - now + WINDOW_NANOS);
+    }
+    long arrival = now + drawDelay() + wire.latencyNanos + wait;
     if (conditions.isOrdered) {
-      arrival = Math.max(arrival, wire.lastArrival + 1);
+      arrival = Math.max(arrival, (overtakes ? wire.lastUrgentArrival : wire.lastArrival) + 1);
+    }
+    if (isUrgent) {
+      wire.lastUrgentArrival = Math.max(arrival, wire.lastUrgentArrival);
     }
     wire.lastArrival = Math.max(arrival, wire.lastArrival);
     int senderBoot = boot(frame.from());

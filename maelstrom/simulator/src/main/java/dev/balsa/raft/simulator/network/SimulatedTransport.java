@@ -155,7 +155,7 @@ public final class SimulatedTransport implements Transport {
     world.trace().note("send", id(), frame.digest(), message);
     if (world.network().passes(message, frame)
         && !world.network().staleReplies().maybeHoldBack(message, frame)) {
-      world.network().send(frame);
+      world.network().send(frame, Transport.mayOvertake(message));
     }
     world.network().staleReplies().onSend(group, message, frame);
   }

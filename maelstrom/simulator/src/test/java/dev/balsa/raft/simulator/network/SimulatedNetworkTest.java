@@ -50,7 +50,7 @@ class SimulatedNetworkTest {
     network.become(conditions);
     for (int i = 0; i < FRAMES; i++) {
       byte[] bytes = {(byte) (i >> 8), (byte) i, 0, 0, 0, 0, 0, 0};
-      network.send(new Frame(1, 2, bytes));
+      network.send(new Frame(1, 2, bytes), false);
     }
   }
 
@@ -65,6 +65,17 @@ class SimulatedNetworkTest {
     send(Conditions.HEALTHY);
     deliver();
     assertThat(arrived).hasSize(FRAMES).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void urgentFramesWaitOnlyForTheWindowOfAThrottledWire() {
+    network.throttle(1, 2, 1_000, 0);
+    for (byte i = 0; i < 100; i++) {
+      network.send(new Frame(1, 2, new byte[] {0, i, 0}), i >= 98);
+    }
+    deliver();
+    assertThat(arrived.subList(8, 13)).containsSubsequence(98, 99);
+    assertThat(arrived.stream().filter(number -> number < 98)).hasSize(98).isSorted();
   }
 
   @Test
@@ -94,7 +105,7 @@ class SimulatedNetworkTest {
   void aCutWireDeliversNothingInThatDirectionOnly() {
     network.cut(1, 2);
     send(Conditions.HEALTHY);
-    network.send(new Frame(2, 1, new byte[] {0, 7, 0}));
+    network.send(new Frame(2, 1, new byte[] {0, 7, 0}), false);
     deliver();
     assertThat(arrived).containsExactly(7);
     assertThat(network.isConnected(1, 2)).isFalse();
