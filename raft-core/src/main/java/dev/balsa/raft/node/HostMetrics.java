@@ -97,6 +97,9 @@ public final class HostMetrics {
   /** Commands sent to another leader. */
   public final Counter proposalsForwarded;
 
+  /** Commands refused because they would wait too long for their commit. */
+  public final Counter proposalsShed;
+
   /** Requests refused at the door. */
   public final AtomicLong requestsRefused;
 
@@ -217,6 +220,7 @@ public final class HostMetrics {
     messagesSentAfterPersist = new Counter(meters.messagesSentAfterPersist);
     proposalsAppended = new Counter(meters.proposalsAppended);
     proposalsForwarded = new Counter(meters.proposalsForwarded);
+    proposalsShed = new Counter(meters.proposalsShed);
     requestsRefused = meters.requestsRefused;
     outcomesUnknown = new Counter(meters.outcomesUnknown);
     entriesCommitted = new Counter(meters.entriesCommitted);

@@ -9,13 +9,28 @@ public final class RefusedException extends RaftException {
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;
+  private final boolean isSustainedOverload;
 
   public RefusedException(Refusal refusal) {
+    this(refusal, false);
+  }
+
+  /** See {@link #isSustainedOverload}. */
+  public RefusedException(Refusal refusal, boolean isSustainedOverload) {
     super(
         refusal.reason()
             + (refusal.detail().isEmpty() ? "" : ": " + refusal.detail())
             + (refusal.leader() == 0 ? "" : ", leader " + MemberId.text(refusal.leader())));
     this.refusal = refusal;
+    this.isSustainedOverload = isSustainedOverload;
+  }
+
+  /**
+   * Whether the group commits steadily, but less than its clients offer. Unlike after a burst or a
+   * pause, retries do not help until the clients send less.
+   */
+  public boolean isSustainedOverload() {
+    return isSustainedOverload;
   }
 
   /** The reason, and the leader as far as known. */

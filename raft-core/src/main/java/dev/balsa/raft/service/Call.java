@@ -156,7 +156,9 @@ final class Call<R, T extends @Nullable Object> {
   private void onFailed(RaftNode<Applied<R>> failed, Throwable failure) {
     boolean isPermanent = false;
     if (failure instanceof RefusedException refused) {
-      isPermanent = refused.refusal().reason() == Refusal.Reason.TOO_LARGE;
+      // Retries would only move the queue here. But an unknown outcome is worth resolving.
+      boolean isShed = refused.isSustainedOverload() && !maybeApplied;
+      isPermanent = isShed || refused.refusal().reason() == Refusal.Reason.TOO_LARGE;
     } else {
       maybeApplied = true;
     }

@@ -47,6 +47,9 @@ public final class Meters {
   @Help(unit = "commands", text = "Commands sent to the leader")
   public final Count proposalsForwarded = new Count();
 
+  @Help(unit = "commands", text = "Commands refused because they would wait too long")
+  public final Count proposalsShed = new Count();
+
   @Help(unit = "requests", text = "Requests refused at admission")
   public final AtomicLong requestsRefused = new AtomicLong();
 

@@ -91,7 +91,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     this.requestTicks = HostSettings.requestTicks(context.options);
     this.core = core;
     this.endings = new Endings<>(context, parts.group().applies());
-    this.proposer = new Proposer<>(context, core, endings, core.status().appliedIndex());
+    this.proposer =
+        new Proposer<>(context, core, endings, core.status().appliedIndex(), group::ticks);
     this.reads = new PendingReads(context, core, endings);
     this.transfers = new Transfers(core, endings);
     this.changes = new PendingMemberships(context, core, endings);

@@ -10,12 +10,15 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.HostSettings;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 
 /**
  * Brings proposals to the log, in order of arrival: all that wait in one turn become one proposal
@@ -44,6 +47,7 @@ public final class Proposer<R> {
   private final HostContext context;
   private final GroupCore core;
   private final Endings<R> endings;
+  private final CommitBacklog backlog;
   private final PendingProposals<R> pending = new PendingProposals<>();
   private final TreeMap<Long, Forwarded<R>> forwarded = new TreeMap<>();
   private ArrayDeque<Proposal<R>> waiting = new ArrayDeque<>();
@@ -62,12 +66,14 @@ public final class Proposer<R> {
   /** The highest index that is at the state machine. */
   private long applyingIndex;
 
-  public Proposer(HostContext context, GroupCore core, Endings<R> endings, long applied) {
+  public Proposer(
+      HostContext context, GroupCore core, Endings<R> endings, long applied, LongSupplier ticks) {
     this.context = context;
     this.core = core;
     this.endings = endings;
     this.lastSequence = context.usedSequence.get();
     this.applyingIndex = applied;
+    this.backlog = new CommitBacklog(ticks, HostSettings.requestTicks(context.options));
   }
 
   public void add(Proposal<R> proposal) {
@@ -102,6 +108,10 @@ public final class Proposer<R> {
     }
     boolean isSent = false;
     while (canFlush() && !isSent) {
+      if (!backlog.admits()) {
+        refuseOverload();
+        return;
+      }
       Proposal<R>[] batch = nextBatch();
       ProposeResult result;
       try {
@@ -115,6 +125,7 @@ public final class Proposer<R> {
       if (isSent) {
         onForwarded(batch);
       } else if (result.isAccepted()) {
+        backlog.onAppended(result.first().index() + batch.length - 1, bytesOf(batch));
         onAppended(result.first(), batch);
         context.metrics.proposalsAppended.add(batch.length);
         context.metrics.commandsPerProposal.record(batch.length);
@@ -122,6 +133,24 @@ public final class Proposer<R> {
         onRefused(batch, batch.length, result.refusal());
       }
     }
+  }
+
+  private void refuseOverload() {
+    Refusal refusal = Refusals.backlogged(context.options, backlog.bytes(), core.status().leader());
+    boolean isSustained = backlog.isSteady();
+    context.metrics.proposalsShed.add(waiting.size());
+    while (!waiting.isEmpty()) {
+      Proposal<R> proposal = waiting.poll();
+      endings.end(() -> proposal.fail(new RefusedException(refusal, isSustained)));
+    }
+  }
+
+  private static long bytesOf(Proposal<?>[] batch) {
+    long bytes = 0;
+    for (Proposal<?> proposal : batch) {
+      bytes += Entry.OVERHEAD_BYTES + proposal.command.length;
+    }
+    return bytes;
   }
 
   /**
@@ -189,6 +218,7 @@ public final class Proposer<R> {
 
   private void onForwarded(Proposal<R>[] batch) {
     forwarded.put(lastSequence + 1, new Forwarded<>(batch));
+    backlog.onForwarded(lastSequence + 1, bytesOf(batch));
     lastSequence += batch.length;
     context.metrics.proposalsForwarded.add(batch.length);
   }
@@ -253,6 +283,8 @@ public final class Proposer<R> {
     }
     forwarded.remove(state.first().sequence());
     Refusal refusal = state.result().refusal();
+    long lastIndex = refusal == null ? state.result().first().index() + state.count() - 1 : 0;
+    backlog.onAnswered(state.first().sequence(), lastIndex > applyingIndex ? lastIndex : 0);
     if (refusal == null) {
       EntryId first = state.result().first();
       if (first.index() > Long.MAX_VALUE - state.count()) {
@@ -275,6 +307,7 @@ public final class Proposer<R> {
   /** These entries are on their way to the state machine; returns who waits for which. */
   public Proposal<R>[] onCommitted(List<Entry> entries) {
     applyingIndex = entries.get(entries.size() - 1).index();
+    backlog.onCommitted(applyingIndex);
     // Commands are refused until a founding id has committed, and need not wait for a tick after
     // that.
     isHeld &= entries.get(0).type() != EntryType.CONFIGURATION;
@@ -289,6 +322,7 @@ public final class Proposer<R> {
   /** A snapshot takes the place of everything up to {@code index}. */
   public void onRestored(long index) {
     applyingIndex = index;
+    backlog.onCommitted(index);
     pending.onRestored(
         index, proposal -> endings.endUnknown(proposal, "a snapshot covers the command"));
   }
@@ -298,6 +332,7 @@ public final class Proposer<R> {
   /** Another leader, or none: what the last one left open is settled by tick {@code latest}. */
   public void onLeaderChanged(long latest) {
     isHeld = false;
+    backlog.onLeaderChanged();
     pending.limit(latest);
     for (Forwarded<R> sent : forwarded.values()) {
       sent.latest = Math.min(sent.latest, latest);

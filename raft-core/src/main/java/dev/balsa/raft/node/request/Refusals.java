@@ -40,6 +40,16 @@ public final class Refusals {
             + " for all groups together; retry later or raise these options");
   }
 
+  static Refusal backlogged(NodeOptions options, long bytes, long leader) {
+    return new Refusal(
+        Reason.OVERLOADED,
+        leader,
+        bytes
+            + " bytes of this member's commands wait to be committed, so a further one might time out ("
+            + timeLimit(options)
+            + "); send less, or check the links and disks of the voters");
+  }
+
   public static Refusal timedOut(NodeOptions options, long leader) {
     String cause =
         leader == 0

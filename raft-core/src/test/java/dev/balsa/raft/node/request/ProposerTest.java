@@ -53,7 +53,7 @@ class ProposerTest {
           this::trace);
   private final Endings<Integer> endings = new Endings<>(context, context.applies);
   private final Proposer<Integer> proposer =
-      new Proposer<>(context, new GroupCore(raw), endings, 0);
+      new Proposer<>(context, new GroupCore(raw), endings, 0, () -> 0);
 
   /** The core breaks when it forwards. */
   private boolean isBroken;

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.request;
+
+import java.util.ArrayDeque;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Admits commands by the time that they would wait. It tracks this member's commands from when they
+ * are appended or forwarded until they are committed here, also after their callers have timed out.
+ * The expected wait is their size divided by the rate of commits since the oldest was sent.
+ *
+ * <p>Overload begins late, so that a burst or a pause is not refused. Once it has begun, the
+ * backlog is kept short, but long enough to keep the links busy. All limits are fractions of the
+ * budget, which is the request timeout less the shortest commit latency under this leader.
+ *
+ * <p><b>Threads.</b> The loop's alone. Times are in ticks, which omit this process's own pauses.
+ */
+@NullMarked
+final class CommitBacklog {
+  /** A few lost or delayed commands are no overload. */
+  private static final long MIN_BYTES = 4 << 10;
+
+  /** Overload begins when the oldest command has waited so long. */
+  private static final double MAX_AGE = 0.5;
+
+  /** It begins earlier if commits are steady, and a new command would wait so long. */
+  private static final double MAX_WAIT = 0.7;
+
+  /** The longest wait that is admitted during overload. */
+  private static final double TARGET_WAIT = 0.2;
+
+  /** A shorter wait ends the overload. A longer time without a commit is a pause. */
+  private static final double SHORT_WAIT = 0.1;
+
+  /** {@code position} is the sequence number while forwarded, and then the last index. */
+  private record Batch(long position, long bytes, long sentAt, long committedBefore) {}
+
+  private final LongSupplier ticks;
+  private final long timeout;
+  private final ArrayDeque<Batch> forwarded = new ArrayDeque<>(0);
+  private final ArrayDeque<Batch> appended = new ArrayDeque<>(0);
+  private long bytes;
+  private long committedBytes;
+  private long shortestLatency = Long.MAX_VALUE;
+  private long lastCommitAt;
+  private long lastPauseEnd;
+  private boolean isOverloaded;
+
+  CommitBacklog(LongSupplier ticks, long timeout) {
+    this.ticks = ticks;
+    this.timeout = timeout;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  void onAppended(long lastIndex, long size) {
+    appended.add(new Batch(lastIndex, size, ticks.getAsLong(), committedBytes));
+    bytes += size;
+  }
+
+  void onForwarded(long sequence, long size) {
+    forwarded.add(new Batch(sequence, size, ticks.getAsLong(), committedBytes));
+    bytes += size;
+  }
+
+  /**
+   * The leader appended a batch up to {@code lastIndex}; 0 if it did not. Earlier ones are lost.
+   */
+  void onAnswered(long sequence, long lastIndex) {
+    while (!forwarded.isEmpty() && forwarded.element().position <= sequence) {
+      Batch batch = forwarded.remove();
+      if (batch.position == sequence && lastIndex > 0) {
+        appended.add(new Batch(lastIndex, batch.bytes, batch.sentAt, batch.committedBefore));
+      } else {
+        bytes -= batch.bytes;
+      }
+    }
+  }
+
+  void onCommitted(long index) {
+    long now = ticks.getAsLong();
+    while (!appended.isEmpty() && appended.element().position <= index) {
+      Batch batch = appended.remove();
+      bytes -= batch.bytes;
+      committedBytes += batch.bytes;
+      shortestLatency = Math.min(shortestLatency, now - batch.sentAt);
+    }
+    if (isPaused(now)) {
+      lastPauseEnd = now;
+    }
+    lastCommitAt = now;
+  }
+
+  /** The next leader may never commit these commands, and has other links. */
+  void onLeaderChanged() {
+    forwarded.clear();
+    appended.clear();
+    bytes = 0;
+    shortestLatency = Long.MAX_VALUE;
+  }
+
+  /** Whether a further command should be sent now. */
+  boolean admits() {
+    long now = ticks.getAsLong();
+    // While all are refused, no later answer could show that these are lost.
+    while (!forwarded.isEmpty() && now - forwarded.element().sentAt >= timeout) {
+      bytes -= forwarded.remove().bytes;
+    }
+    if (bytes < MIN_BYTES) {
+      isOverloaded &= bytes > 0;
+      return true;
+    }
+    Batch oldest = oldest();
+    long age = now - oldest.sentAt;
+    double wait = (double) age * bytes / Math.max(1, committedBytes - oldest.committedBefore);
+    if (isOverloaded) {
+      isOverloaded = age > limit(SHORT_WAIT);
+    } else {
+      isOverloaded =
+          age > limit(MAX_AGE)
+              || (age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
+    }
+    return !isOverloaded || wait <= limit(TARGET_WAIT);
+  }
+
+  /** Whether commits have not paused since the oldest command was sent. One must be waiting. */
+  boolean isSteady() {
+    return !isPaused(ticks.getAsLong()) && lastPauseEnd <= oldest().sentAt;
+  }
+
+  private boolean isPaused(long now) {
+    return now - lastCommitAt > limit(SHORT_WAIT);
+  }
+
+  private Batch oldest() {
+    return appended.isEmpty() ? forwarded.element() : appended.element();
+  }
+
+  private double limit(double fraction) {
+    // If even the first commit was slow, it waited for something else than the distance.
+    long latency = shortestLatency > timeout / 2 ? 0 : shortestLatency;
+    return Math.max(1, latency + fraction * (timeout - latency));
+  }
+}
