@@ -30,7 +30,10 @@ final class CommitBacklog {
   /** The longest wait that is admitted during overload. */
   private static final double TARGET_WAIT = 0.2;
 
-  /** A shorter wait ends the overload. A longer time without a commit is a pause. */
+  /**
+   * Nothing is refused while the oldest command is younger. A longer time without a commit is a
+   * pause.
+   */
   private static final double SHORT_WAIT = 0.1;
 
   /** {@code position} is the sequence number while forwarded, and then the last index. */
@@ -45,7 +48,9 @@ final class CommitBacklog {
   private long shortestLatency = Long.MAX_VALUE;
   private long lastCommitAt;
   private long lastPauseEnd;
-  private boolean isOverloaded;
+
+  /** Outlasts an empty backlog: on a link that many groups share, each one empties often. */
+  private long overloadedUntil;
 
   CommitBacklog(LongSupplier ticks, long timeout) {
     this.ticks = ticks;
@@ -99,6 +104,7 @@ final class CommitBacklog {
     forwarded.clear();
     appended.clear();
     bytes = 0;
+    overloadedUntil = 0;
     shortestLatency = Long.MAX_VALUE;
   }
 
@@ -110,20 +116,22 @@ final class CommitBacklog {
       bytes -= forwarded.remove().bytes;
     }
     if (bytes < MIN_BYTES) {
-      isOverloaded &= bytes > 0;
       return true;
     }
     Batch oldest = oldest();
     long age = now - oldest.sentAt;
     double wait = (double) age * bytes / Math.max(1, committedBytes - oldest.committedBefore);
-    if (isOverloaded) {
-      isOverloaded = age > limit(SHORT_WAIT);
-    } else {
-      isOverloaded =
-          age > limit(MAX_AGE)
-              || (age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
+    if (age <= limit(SHORT_WAIT) || wait <= limit(TARGET_WAIT)) {
+      return true;
     }
-    return !isOverloaded || wait <= limit(TARGET_WAIT);
+    boolean isOverloaded =
+        now < overloadedUntil
+            || age > limit(MAX_AGE)
+            || (age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
+    if (isOverloaded) {
+      overloadedUntil = now + timeout;
+    }
+    return !isOverloaded;
   }
 
   /** Whether commits have not paused since the oldest command was sent. One must be waiting. */

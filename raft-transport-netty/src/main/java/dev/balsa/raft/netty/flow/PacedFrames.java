@@ -26,10 +26,14 @@ public final class PacedFrames extends ChannelInboundHandlerAdapter {
   static final int HEADER_BYTES = 2;
 
   /** How many messages may be incomplete at a time. */
-  static final int SLOTS = 4;
+  static final int SLOTS = 128;
+
+  /** No message is split while the incomplete ones are longer than this together. */
+  static final int MAX_SPLIT_BYTES = 8 << 20;
 
   private final int maxFrameBytes;
   private final Map<Integer, ByteBuf> incomplete = new HashMap<>();
+  private long incompleteBytes;
   private boolean hasEchoes;
 
   public PacedFrames(int maxFrameBytes) {
@@ -73,7 +77,7 @@ public final class PacedFrames extends ChannelInboundHandlerAdapter {
   private void join(ChannelHandlerContext ctx, ByteBuf part, boolean isLast)
       throws MalformedMessageException {
     int slot = part.isReadable() ? part.readByte() : -1;
-    if (slot < 0 || slot >= SLOTS) {
+    if (slot < 0) {
       throw new MalformedMessageException(
           "a part names slot " + slot + ", not 0 to " + (SLOTS - 1));
     }
@@ -82,9 +86,16 @@ public final class PacedFrames extends ChannelInboundHandlerAdapter {
     if (length > maxFrameBytes) {
       throw new TooLongFrameException(length + " bytes");
     }
+    incompleteBytes += part.readableBytes();
+    long limit = (long) MAX_SPLIT_BYTES + maxFrameBytes;
+    if (incompleteBytes > limit) {
+      throw new MalformedMessageException(
+          "incomplete messages have " + incompleteBytes + " bytes, and the limit is " + limit);
+    }
     joined.writeBytes(part);
     if (isLast) {
       incomplete.remove(slot);
+      incompleteBytes -= length;
       ctx.fireChannelRead(joined);
     }
   }

@@ -73,6 +73,7 @@ public final class Pacer {
 
   private final AtomicLong forwardedBytes = new AtomicLong();
   private long bytes;
+  private long splitBytes;
   private long sentInTurn;
 
   /** Above {@code maxBytes} of waiting messages, the group with the most loses its latest. */
@@ -186,7 +187,8 @@ public final class Pacer {
   private boolean beginMessage(GroupQueue queue, long now) {
     Queued message = queue.messages.peek();
     int slot = usedSlots.nextClearBit(0);
-    if (message == null || (slot == PacedFrames.SLOTS && !fitsWhole(message, now))) {
+    boolean maySplit = slot < PacedFrames.SLOTS && splitBytes <= PacedFrames.MAX_SPLIT_BYTES;
+    if (message == null || (!maySplit && !fitsWhole(message, now))) {
       return false;
     }
     count(queue, queue.messages.remove(), -message.bytes());
@@ -195,8 +197,11 @@ public final class Pacer {
       return sentInTurn < PART_BYTES;
     }
     queue.rest = out.encode(message);
-    queue.slot = slot;
-    usedSlots.set(slot, queue.rest != null);
+    if (queue.rest != null) {
+      splitBytes += queue.rest.writerIndex();
+      queue.slot = slot;
+      usedSlots.set(slot);
+    }
     return true;
   }
 
@@ -225,6 +230,7 @@ public final class Pacer {
         .writeByte(queue.slot)
         .writeBytes(rest, length);
     if (isLast) {
+      splitBytes -= rest.writerIndex();
       rest.release();
       queue.rest = null;
       usedSlots.clear(queue.slot);

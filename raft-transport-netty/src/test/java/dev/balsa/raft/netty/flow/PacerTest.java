@@ -20,6 +20,7 @@ import io.netty.handler.codec.TooLongFrameException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -151,13 +152,27 @@ class PacerTest implements Pacer.Output {
     assertThat(millisUntil(append(3, 1, 50_000).get(0))).isLessThan(800);
   }
 
-  @Test
-  void moreGroupsThanSlotsAllGetTheirTurn() {
-    for (int group = 1; group <= 10; group++) {
-      append(group, 10, 100_000);
+  @ParameterizedTest
+  @CsvSource({"200,50000", "7,2000000"})
+  void groupsThatWaitForASlotOrForMemoryGetTheirTurn(int groups, int bytes) {
+    megabits = 20;
+    for (int group = 1; group <= groups; group++) {
+      append(group, 2, bytes);
     }
-    run(5_000);
-    assertThat(received.stream().map(Queued::group).distinct()).hasSize(10);
+    run(10_000);
+    assertThat(received.stream().map(Queued::group).distinct()).hasSize(groups);
+  }
+
+  @Test
+  void incompleteMessagesAreBoundedTogether() {
+    IntConsumer begin =
+        slot ->
+            receiver.writeInbound(
+                Unpooled.buffer().writeByte(PacedFrames.PART).writeByte(slot).writeZero(6 * MIB));
+    begin.accept(0);
+    begin.accept(1);
+    assertThatThrownBy(() -> begin.accept(2)).hasMessageContaining("the limit is " + 16 * MIB);
+    receiver.finishAndReleaseAll();
   }
 
   @Test
@@ -211,8 +226,8 @@ class PacerTest implements Pacer.Output {
 
   @Test
   void partsAreCheckedAgainstTheLimits() {
-    ByteBuf badSlot = Unpooled.buffer().writeByte(PacedFrames.PART).writeByte(4);
-    assertThatThrownBy(() -> receiver.writeInbound(badSlot)).hasMessageContaining("slot 4");
+    ByteBuf badSlot = Unpooled.buffer().writeByte(PacedFrames.PART).writeByte(-4);
+    assertThatThrownBy(() -> receiver.writeInbound(badSlot)).hasMessageContaining("slot -4");
 
     append(1, 1, 8 * MIB + 1);
     assertThatThrownBy(() -> run(20_000)).isInstanceOf(TooLongFrameException.class);
