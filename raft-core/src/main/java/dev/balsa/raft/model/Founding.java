@@ -77,10 +77,10 @@ public record Founding(long id, long index) {
     return new Founding(id, (generation << GENERATION_SHIFT) + offset);
   }
 
-  /** The id in hexadecimal, or {@code none}. */
+  /** The id in hexadecimal, with the index after a recovery; or {@code none}. */
   @Override
   public String toString() {
-    return isNone() ? "none" : Long.toHexString(id);
+    return isNone() ? "none" : Long.toHexString(id) + (generationOf(index) > 0 ? "@" + index : "");
   }
 
   /**

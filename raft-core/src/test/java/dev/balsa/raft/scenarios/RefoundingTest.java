@@ -40,7 +40,7 @@ class RefoundingTest {
     Founding sibling = OURS.successor(2, 8);
     assertThat(NEXT.supersedes(OURS)).isTrue();
     assertThat(NEXT.successor(0, 7).supersedes(sibling)).isTrue();
-    assertThat(sibling).isNotEqualTo(NEXT);
+    assertThat(sibling).isNotEqualTo(NEXT).hasToString("a@" + sibling.index());
     assertThat(List.of(sibling, NEXT, Founders.THEIRS, Founding.NONE)).noneMatch(NEXT::supersedes);
     long nearTheEnd = (1L << 40) - 1;
     assertThat(OURS.successor(nearTheEnd, 0).index() - nearTheEnd).isGreaterThan(1L << 39);

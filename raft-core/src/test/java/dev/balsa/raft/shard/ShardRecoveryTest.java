@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One shard, or the catalog, is recovered while the other groups serve. */
 class ShardRecoveryTest {
@@ -139,6 +142,34 @@ class ShardRecoveryTest {
     assertThat(recover(2, 8).supersedes(first)).isTrue();
     start(1);
     assertReady(8, 20, 2L);
+  }
+
+  @Test
+  void aClusterThatCanStillRollBackIsNotRecoveredOnline() {
+    Hosts old = new Hosts();
+    old.featureLevel = 2;
+    old.begin();
+    assertThat(old.failureOf(old.on(1).planRecovery(Hosts.SHARD, 0)))
+        .hasMessageContaining("needs feature level 3");
+    assertThat(old.failureOf(old.on(1).planRecovery(CATALOG, 0)))
+        .hasMessageContaining("is at level 2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 15, 30, 60, 90})
+  void bothSurvivorsCrashDuringTheRecovery(int steps) {
+    create(8, 1L, 2L, 3L, 4L);
+    RaftNode<?> source = hosts.await(hosts.on(1).replica(8)).node();
+    crash(3, 4);
+    RecoveryPlan plan = hosts.await(hosts.on(2).planRecovery(8, 1));
+    var unused = hosts.on(2).recover(plan);
+    hosts.runUntil(() -> source.status().membership().isSoleVoter(1));
+    LongStream.range(0, steps).forEach(step -> hosts.step());
+    crash(1, 2);
+    start(1, 2);
+    hosts.await(hosts.on(2).recover(plan));
+    hosts.run(3_000);
+    assertReady(8, 20, 1L, 2L);
   }
 
   @Test

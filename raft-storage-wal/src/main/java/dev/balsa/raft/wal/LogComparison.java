@@ -75,6 +75,9 @@ public final class LogComparison {
     for (RecoveryReport other : logs) {
       Membership theirs = membershipOf(other, group.group());
       Founding founding = theirs.founding();
+      if (founding.supersedes(own.founding()) || own.founding().supersedes(founding)) {
+        continue; // A recovery continues in a later term, so its log counts as further.
+      }
       if (!founding.equals(own.founding()) && other.isFounded(group.group())) {
         if (own.founding().isCommittedAt(commit) || founding.isCommittedAt(commit)) {
           foundedTwice.add(group.group());

@@ -14,6 +14,7 @@ import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.spi.GroupWrite;
+import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,6 +58,25 @@ class FoundingComparisonTest {
         .singleElement()
         .asString()
         .contains("founded twice", "/data/real has founding a", "/data/empty has founding b");
+  }
+
+  @Test
+  void aRecoveredLogIsFurtherThanTheOneThatItSupersedes() throws IOException {
+    WalConfig recovered = log("recovered", 0xa, 10, 1, 1);
+    Founding next = new Founding(0xa, 1).successor(1, 0);
+    EntryId id = new EntryId(9, next.index());
+    SnapshotMetadata first =
+        new SnapshotMetadata(id, Members.of("1=a:1").membership().withFounding(next).at(id));
+    try (Wal wal = Wal.open(recovered);
+        SnapshotStore.Sink state = wal.snapshots().create(1, first)) {
+      state.commit();
+      wal.write(
+          List.of(
+              new GroupWrite(
+                  1, new Persist(first, List.of(), new HardState(9, 0, id.index()), null, true))));
+    }
+    assertThat(OfflineRecovery.compare(List.of(log("old", 0xa, 10, 1, 1), recovered)).furthest())
+        .containsExactly(Path.of("/data/recovered"));
   }
 
   @Test

@@ -2,19 +2,28 @@
 package dev.balsa.raft.node.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.message.MemberQuery;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
+import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -157,6 +166,51 @@ class LostQuorumTest {
     cluster.write(1);
     crash(2);
     assertRefused(cluster.peer(1).host.recover(plan), "make a new plan");
+  }
+
+  @Test
+  void aDelayedOrderLeavesAGroupAloneThatHasItsQuorumBack() throws IOException {
+    start(5, false);
+    crash(3, 4, 5);
+    List<Runnable> delayed = new ArrayList<>();
+    cluster.network.intercept(
+        (message, delivery) -> {
+          if (message instanceof MemberQuery query
+              && !query.isAnswer()
+              && query.payload().length > 0) {
+            delayed.add(delivery);
+          } else {
+            delivery.run();
+          }
+        });
+    RecoveryPlan plan = cluster.await(plan(1, 2));
+    assertThatThrownBy(() -> cluster.await(cluster.peer(1).host.recover(plan)))
+        .hasCauseInstanceOf(OutcomeUnknownException.class);
+    restart(3);
+    assertThat(delayed).isNotEmpty();
+    delayed.forEach(Runnable::run);
+    assertFollow(plan.superseded(), 1, 2, 3);
+  }
+
+  @Test
+  void aRemovedHostAndAMalformedQuestionGetNoAnswer() throws IOException {
+    start(4, false);
+    crash(4);
+    cluster.await(cluster.leader().node.changeMembership(MembershipChange.none().remove(4)));
+    Route route = new Route(cluster.peer(2).host.self(), cluster.peer(1).host.self());
+    cluster
+        .peer(2)
+        .transport
+        .send(
+            1,
+            new MemberQuery(
+                route, new RequestId(1, 1), false, PeerGate.RECOVERY_TOPIC, new byte[3]));
+    cluster.peer(2).transport.flush();
+    cluster.tick(60);
+    crash(2, 3);
+    restart(4);
+    assertRefused(plan(4, 1), "host 1 has not reported");
+    assertFollow(recover(1, 0), 1);
   }
 
   @Test
