@@ -8,9 +8,12 @@ import static dev.balsa.raft.node.SleepingCluster.running;
 import static dev.balsa.raft.node.SleepingCluster.sleeping;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HostHeartbeat;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.Sleep;
 import dev.balsa.raft.message.TimeoutNow;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
@@ -82,6 +85,28 @@ class SleepTest {
     assertThat(others).isEmpty();
     assertThat(groupTurns()).isEqualTo(turns);
     assertThat(leader.status().progress()).hasSize(2).allMatch(Status.PeerProgress::active);
+  }
+
+  @Test
+  void followerKeepsWakingItsLeaderAfterMessagesOfAnEarlierTerm() {
+    startAsleep(3, GROUPS);
+    Route route = Route.of(leader.status(), follower.status().self());
+    long earlier = leader.status().hardState().term() - 1;
+    List<Runnable> lost =
+        hold(
+            cluster,
+            message -> message.from() == follower.id && !(message instanceof HostHeartbeat));
+    for (int i = 0; i < 2; i++) {
+      leader.transport.send(1, new Heartbeat(route, earlier, EntryId.ZERO, 0, false));
+      leader.transport.flush();
+      cluster.tick(3);
+    }
+    assertThat(lost).isNotEmpty();
+    cluster.network.intercept((message, delivery) -> delivery.run());
+    for (int i = 0; i < 3 * ELECTION; i++) {
+      cluster.tick(1);
+      assertThat(follower.status().leader()).isEqualTo(leader.id);
+    }
   }
 
   @Test

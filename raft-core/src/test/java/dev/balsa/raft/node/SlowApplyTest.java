@@ -186,6 +186,14 @@ class SlowApplyTest {
   }
 
   @Test
+  void followerWithAFullBacklogStillTakesWhatRepairsIt() {
+    fillBacklog(1);
+    slow.node().restoreFromLeader();
+    cluster.tick(30);
+    assertThat(slow.status().last()).isEqualTo(leader.status().last());
+  }
+
+  @Test
   void quorumThatNeedsAFullBacklogWaitsWithoutAnElection() {
     fillBacklog(1);
     long term = leader.node().readyTerm();

@@ -170,7 +170,8 @@ public final class GroupSleep implements GroupPart {
   }
 
   private void onPeerActive(Message message) {
-    if (message.from() == known.leader()) {
+    // A delayed message of an earlier term does not show that the leader is awake.
+    if (message.from() == known.leader() && message.term() >= known.hardState().term()) {
       onLeaderHeard();
     } else if (message instanceof ReadIndex) {
       // It may be a LeaderLink's probe, which would keep one group awake for ever.
