@@ -187,16 +187,15 @@ public final class Faults {
         Mix.NONE
             .with(100, Feature.SHARDS, Feature.REPAIR, Feature.MISTAKES)
             .with(50, Feature.DATABASES, Feature.ALL_FOUNDERS)
-            .with(17, Feature.TIME);
+            .with(33, Feature.TIME, Feature.LEASES, Feature.PRESET);
     Plan plan =
         (chance, horizon) -> {
-          // Deadlines are commands too, and the others compare shards that have had none.
           List<FaultKind> kinds =
               drills.stream()
                   .filter(
                       kind ->
-                          (kind == FaultKind.IDLE_WITH_SLOW_CLOCK)
-                              == mix.draw(chance).contains(Feature.TIME))
+                          kind != FaultKind.IDLE_WITH_SLOW_CLOCK
+                              || mix.draw(chance).contains(Feature.TIME))
                   .toList();
           FaultKind kind = kinds.get(chance.below(kinds.size()));
           return Stream.of(new Strike(kind, chance.between(0, horizon / 2), 0, chance.nextLong()));

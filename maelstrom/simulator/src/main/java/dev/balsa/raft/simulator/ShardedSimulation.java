@@ -5,6 +5,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
 import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.sharded.Release;
@@ -183,7 +184,7 @@ public final class ShardedSimulation<R> {
       run.setUp(shards);
       if (cluster.verdict().violation() == null) {
         nemesis.begin();
-        run.begin(duration.toMillis());
+        run.begin(duration.toMillis(), nemesis.anyOf(FaultKind.turbulence()));
         nemesis.run(duration.toNanos());
       }
       if (cluster.verdict().violation() == null) {

@@ -16,11 +16,19 @@ public enum ShardEvent {
   DRAIN,
   REMOVE_HOST,
   SNAPSHOT_INSTALL,
+  RESIZE,
+  CATALOG_VOTERS,
+  RECOVER,
+  REINSTATE,
   UPGRADE,
   ROLLBACK,
   EARLY_RAISE,
   RAISE,
   OLD_BINARY;
+
+  public boolean needsDrill() {
+    return this == RECOVER || this == REINSTATE;
+  }
 
   public boolean needsUpgrade() {
     return compareTo(UPGRADE) >= 0;

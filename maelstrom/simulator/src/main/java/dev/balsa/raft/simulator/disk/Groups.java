@@ -65,6 +65,7 @@ public final class Groups {
   private final Map<Long, Set<Long>> incarnations = new TreeMap<>();
 
   private boolean mayBeFoundedTwice;
+  private boolean allowsRecoveries;
 
   public Groups(NodeOptions options, Violations violations) {
     this.options = options;
@@ -78,6 +79,15 @@ public final class Groups {
   /** Otherwise a second founding is a violation, unless some member has lost a log of the group. */
   public void allowSecondFoundings() {
     mayBeFoundedTwice = true;
+  }
+
+  /** From now on the operator may recover groups. A recovery skips terms and indexes. */
+  public void allowRecoveries() {
+    allowsRecoveries = true;
+  }
+
+  boolean allowsRecoveries() {
+    return allowsRecoveries;
   }
 
   /** In how many terms of all groups a member has led. */
@@ -114,17 +124,28 @@ public final class Groups {
   }
 
   /**
-   * Where a replica belongs that takes this founding.
+   * Where a replica belongs that takes this configuration's founding.
    *
    * @param current where it has belonged so far
    * @param before the configuration that it had
    */
-  public Life founded(long id, Founding founding, @Nullable Life current, Membership before) {
+  public Life founded(long id, Membership next, @Nullable Life current, Membership before) {
+    Founding founding = next.founding();
     Group group = group(id);
     for (Life life : group.lives) {
       if (life.foundings.contains(founding)) {
         return life;
       }
+    }
+    if (Founding.generationOf(founding.index()) > 0) {
+      if (!allowsRecoveries) {
+        violations.on(
+            id, Set.of(founding), Property.FOUNDING, "it is recovered without an operator");
+      }
+      Life recovered = newLife(id);
+      recovered.foundings.add(founding);
+      recovered.checkers.configurations().beginRecovered(next);
+      return recovered;
     }
     Life life = current == null || current.hasCommitted() ? newLife(id) : current;
     if (!mayBeFoundedTwice

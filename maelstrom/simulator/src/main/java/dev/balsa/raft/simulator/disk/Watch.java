@@ -100,26 +100,45 @@ public final class Watch {
   }
 
   private void follow(Groups all, TraceEvent event) {
-    if (event instanceof TraceEvent.Received) {
+    if (event instanceof TraceEvent.Received received) {
       // A repaired or readmitted member stays silent until it knows what its predecessor promised.
       observed().setMayAbstain(view.lastIndex() == 0 || all.hasHadAnother(group, observed().id()));
+      if (received.message().route().founding().supersedes(view.membership().founding())) {
+        leaveFounding();
+      }
     } else if (event instanceof TraceEvent.Configured now) {
-      take(all, now.membership().founding());
+      take(all, now.membership());
     } else if (event instanceof TraceEvent.Reset reset) {
-      take(all, reset.snapshot().membership().founding());
+      take(all, reset.snapshot().membership());
     } else if (event instanceof TraceEvent.RoleChanged now) {
       // A repaired host with an empty log skips a term, in which its predecessor may have voted.
       boolean skipsTerm =
-          view.lastIndex() == 0 && now.role() == RoleType.FOLLOWER && now.leader() == 0;
+          (view.lastIndex() == 0 || all.allowsRecoveries())
+              && now.role() == RoleType.FOLLOWER
+              && now.leader() == 0;
       all.onTerm(group, skipsTerm ? null : life, now.term());
     } else if (event instanceof TraceEvent.Started started) {
       start(all, Objects.requireNonNull(storage), started);
     }
   }
 
-  private void take(Groups all, Founding founding) {
-    if (!founding.isNone()) {
-      Groups.Life next = all.founded(group, founding, life, view.membership());
+  /** Whether this is the entry with which the source of a recovery leaves its founding. */
+  public static boolean beginsRecovery(Membership next) {
+    return next.founding().index() > next.id().index()
+        && Founding.generationOf(next.founding().index()) > 0;
+  }
+
+  /** Raft's rules apply again when it has the first snapshot of the recovered group. */
+  private void leaveFounding() {
+    life = null;
+    checkers = null;
+  }
+
+  private void take(Groups all, Membership membership) {
+    if (beginsRecovery(membership)) {
+      leaveFounding();
+    } else if (!membership.founding().isNone()) {
+      Groups.Life next = all.founded(group, membership, life, view.membership());
       if (!next.equals(life)) {
         life = next;
         checkers = next.checkers();
@@ -136,7 +155,7 @@ public final class Watch {
     life =
         membership.founding().isNone()
             ? all.unfounded(group, log)
-            : all.founded(group, membership.founding(), null, membership);
+            : beginsRecovery(membership) ? null : all.founded(group, membership, null, membership);
     checkers = life == null ? null : life.checkers();
     all.onTerm(group, null, started.state().term());
     MemberLog found = MemberLog.of(started, entries(disk, started));

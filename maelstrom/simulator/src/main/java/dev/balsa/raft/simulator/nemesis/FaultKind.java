@@ -257,7 +257,10 @@ public enum FaultKind {
   UNMOUNTED_START(soon(), moment(), shards(Drill.UNMOUNTED_START::begin)),
   DISK_UNDER_SMALL_SHARD(soon(), moment(), shards(Drill.DISK_UNDER_SMALL_SHARD::begin)),
   CREATE_ON_DEAD_HOST(soon(), moment(), shards(Drill.CREATE_ON_DEAD_HOST::begin)),
-  IDLE_WITH_SLOW_CLOCK(soon(), moment(), shards(Drill.IDLE_WITH_SLOW_CLOCK::begin));
+  IDLE_WITH_SLOW_CLOCK(soon(), moment(), shards(Drill.IDLE_WITH_SLOW_CLOCK::begin)),
+  LOST_QUORUM(soon(), moment(), shards(Drill.LOST_QUORUM::begin)),
+  LOST_MOVE_TARGET(soon(), moment(), shards(Drill.LOST_MOVE_TARGET::begin)),
+  RESTORED_LEFTOVER(soon(), moment(), shards(Drill.RESTORED_LEFTOVER::begin));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** Makes the operator's calls on random hosts, and tracks those that have not finished. */
@@ -32,9 +33,15 @@ final class AdminClient {
 
   /** One attempt; {@code next} gets its failure, or nothing if it succeeded. */
   void once(String name, Action action, Consumer<Optional<Throwable>> next) {
-    ShardProgram<?, ?, ?> process = Deployment.pick(world.members(), random).program();
+    once(() -> Deployment.pick(world.members(), random), name, action, next);
+  }
+
+  /** The same on the first of these hosts that is up. */
+  void once(
+      Supplier<Server<?>> hosts, String name, Action action, Consumer<Optional<Throwable>> next) {
+    ShardProgram<?, ?, ?> process = hosts.get().program();
     if (process == null) {
-      after(20, name, () -> once(name, action, next));
+      after(20, name, () -> once(hosts, name, action, next));
       return;
     }
     String label = name + " on host " + process.id();

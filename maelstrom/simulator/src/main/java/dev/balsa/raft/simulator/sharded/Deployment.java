@@ -5,12 +5,14 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -43,6 +46,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   final List<String> timeline = new ArrayList<>();
   final AdminClient admin = new AdminClient(this);
   final PlacementWorkload operator = new PlacementWorkload(this, admin);
+  final ResizeWorkload resizes = new ResizeWorkload(this);
   final ShardCallers<R> clients = new ShardCallers<>(this);
   final int firstVersion;
   final int lastVersion;
@@ -61,6 +65,9 @@ public final class Deployment<R> extends Cluster<Server<R>> {
 
   /** Whether hosts run on volumes that lack what they have promised. */
   boolean isRewritten;
+
+  /** The faults that go on while a drill's operator works. */
+  Fault turbulence = (cluster, random) -> null;
 
   Members founders = membersOf(LongStream.rangeClosed(1, REPLICAS));
   private final Specification<?, ?, R> specification;
@@ -125,9 +132,19 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   @Override
   public boolean canSpare(long member) {
     return repairs()
+        && !resizes.isShrinking
         && placements.of(Shards.CATALOG_GROUP).isBound()
         && members().stream().allMatch(server -> server.id() == member || isWhole(server))
         && placements.all().stream().allMatch(members -> survives(members, member));
+  }
+
+  /** Whether no host has lost anything that it has yet to get back. */
+  boolean isWhole() {
+    return members().stream().allMatch(this::isWhole)
+        && placements.all().stream()
+            .flatMap(members -> members.members().stream())
+            .allMatch(
+                each -> each.memberId().incarnation() == member(each.id()).disk().incarnation());
   }
 
   private boolean isWhole(Server<R> server) {
@@ -213,6 +230,23 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   void note(String what, long host, String detail) {
     trace().note(what, host, detail);
     timeline.add(scheduler().now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
+  }
+
+  void noteReplicas() {
+    for (Server<R> server : allMachines()) {
+      if (server.program() != null) {
+        RaftHost host = server.program().host();
+        for (long group : new TreeSet<>(host.runningGroups())) {
+          host.find(group)
+              .ifPresent(
+                  node ->
+                      note(
+                          "status",
+                          server.id(),
+                          node.state() + " " + node.status() + " " + node.repairs()));
+        }
+      }
+    }
   }
 
   /** Lists this kind in the report, also if it never happens. */

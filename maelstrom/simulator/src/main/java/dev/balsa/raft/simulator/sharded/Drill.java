@@ -18,7 +18,10 @@ public enum Drill {
   UNMOUNTED_START,
   DISK_UNDER_SMALL_SHARD,
   CREATE_ON_DEAD_HOST,
-  IDLE_WITH_SLOW_CLOCK;
+  IDLE_WITH_SLOW_CLOCK,
+  LOST_QUORUM,
+  LOST_MOVE_TARGET,
+  RESTORED_LEFTOVER;
 
   /** Null if another drill has ended the run. */
   public @Nullable Runnable begin(Deployment<?> world, SeededRandom random) {
@@ -36,7 +39,11 @@ public enum Drill {
         case DISK_UNDER_SMALL_SHARD -> drills.replaceDiskUnderSmallShard();
         case CREATE_ON_DEAD_HOST -> drills.createOnDeadHost();
         case IDLE_WITH_SLOW_CLOCK -> drills.idleWithSlowClock();
+        case LOST_QUORUM -> drills.loseQuorum();
+        case LOST_MOVE_TARGET -> drills.loseMoveTarget();
+        case RESTORED_LEFTOVER -> drills.restoreLeftover();
       }
+      new Remedies(world, operator).apply(drills.touched, drills.afterRecovery);
     }
     return Fault.BY_ITSELF;
   }

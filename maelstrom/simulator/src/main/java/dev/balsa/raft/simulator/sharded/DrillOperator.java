@@ -3,7 +3,10 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
@@ -12,18 +15,22 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The steps that drills are made of. Each lets time pass until it has ended, or for 30 s at most.
+ * The steps that drills are made of. Each lets time pass until it has ended, or for 15 s at most.
  */
 @NullMarked
 final class DrillOperator {
-  static final long PATIENCE_MILLIS = 30_000;
+  static final long PATIENCE_MILLIS = 15_000;
 
   private final Deployment<?> world;
   private final SeededRandom random;
+  private long patienceMillis = PATIENCE_MILLIS;
 
   DrillOperator(Deployment<?> world, SeededRandom random) {
     this.world = world;
@@ -40,23 +47,74 @@ final class DrillOperator {
         await(() -> world.admin.unfinished.isEmpty() && world.clients.open == 0),
         "calls do not end: " + world.admin.unfinished);
     world.passMillis(3_000);
+    world.operator.discardsCopies = false;
     return world.verdict().violation() == null;
   }
 
   boolean await(BooleanSupplier condition) {
-    return world.await(PATIENCE_MILLIS * Deployment.MILLI, condition);
+    return world.await(patienceMillis * Deployment.MILLI, condition);
+  }
+
+  /** Gives these steps a third of the usual time. */
+  boolean briefly(BooleanSupplier steps) {
+    patienceMillis = PATIENCE_MILLIS / 3;
+    boolean result = steps.getAsBoolean();
+    patienceMillis = PATIENCE_MILLIS;
+    return result;
   }
 
   void require(boolean holds, String otherwise) {
-    if (!holds) {
+    require(Property.LIVENESS, holds, otherwise);
+  }
+
+  void require(Property property, List<String> problems) {
+    require(property, problems.isEmpty(), String.join("; ", problems));
+  }
+
+  /** Requires that the check, which lets time pass, comes to find no problem. */
+  void eventually(Property property, Supplier<List<String>> check) {
+    if (!await(() -> check.get().isEmpty())) {
+      require(property, check.get());
+    }
+  }
+
+  void require(Property property, boolean holds, String otherwise) {
+    if (!holds && world.verdict().violation() == null) {
+      world.noteReplicas();
       StringBuilder text = new StringBuilder(otherwise);
       for (Server<?> server : world.members()) {
         if (!server.lastFailure.isEmpty()) {
           text.append("\n  host ").append(server.id()).append(' ').append(server.lastFailure);
         }
       }
-      world.verdict().violated(Property.LIVENESS, text.toString());
+      world.verdict().violated(property, text.toString());
     }
+  }
+
+  /**
+   * Injects up to three short faults, the first within moments. Returns what waits for their end.
+   */
+  Runnable beginFaults() {
+    long at = 0;
+    for (int left = random.below(4); left > 0; left--) {
+      at += random.logUniform(1, 1_500);
+      long length = random.between(1, 500);
+      world.after(
+          at,
+          () -> {
+            Runnable end = world.turbulence.begin(world, random);
+            if (end != null) {
+              world.after(length, end);
+            }
+          });
+      at += length;
+    }
+    long end = world.trueMillis() + at;
+    return () ->
+        await(
+            () ->
+                world.trueMillis() > end
+                    && world.members().stream().allMatch(host -> host.isUp() && !host.isClosing()));
   }
 
   /** So many of the hosts that are not shut down, in random order. */
@@ -77,15 +135,47 @@ final class DrillOperator {
 
   /** Makes the call, again and again while its outcome is unknown or no leader takes it. */
   Outcome call(String name, AdminClient.Action action) {
+    return call(() -> world.anyMember(random), name, action);
+  }
+
+  Outcome callOn(Server<?> host, String name, AdminClient.Action action) {
+    return call(() -> host, name, action);
+  }
+
+  /** Makes the call, and counts it if it succeeds. */
+  boolean count(ShardEvent event, long subject, AdminClient.Action action) {
+    boolean isDone = call(event + " " + subject, action) == Outcome.DONE;
+    if (isDone) {
+      world.count(event, 0);
+    }
+    return isDone;
+  }
+
+  /** The call must succeed, though perhaps not at once. */
+  void insist(ShardEvent event, long subject, AdminClient.Action action) {
+    boolean isDone = await(() -> count(event, subject, action));
+    require(
+        Property.RECOVERABILITY,
+        isDone,
+        event + " " + subject + " does not succeed; last failure: " + world.admin.lastFailure);
+  }
+
+  private Outcome call(Supplier<Server<?>> hosts, String name, AdminClient.Action action) {
     Outcome[] outcome = {Outcome.PENDING};
-    long deadline = world.trueMillis() + PATIENCE_MILLIS;
-    attempt(name, action, deadline, outcome);
+    long deadline = world.trueMillis() + patienceMillis;
+    attempt(hosts, name, action, deadline, outcome);
     await(() -> outcome[0] != Outcome.PENDING);
     return outcome[0];
   }
 
-  private void attempt(String name, AdminClient.Action action, long deadline, Outcome[] outcome) {
+  private void attempt(
+      Supplier<Server<?>> hosts,
+      String name,
+      AdminClient.Action action,
+      long deadline,
+      Outcome[] outcome) {
     world.admin.once(
+        hosts,
         name,
         action,
         failure -> {
@@ -94,16 +184,30 @@ final class DrillOperator {
           } else if (failure.get() instanceof ShardException) {
             outcome[0] = Outcome.REFUSED;
           } else if (world.trueMillis() < deadline) {
-            world.after(200, () -> attempt(name, action, deadline, outcome));
+            world.after(200, () -> attempt(hosts, name, action, deadline, outcome));
           }
         });
   }
 
-  /** The catalog's shards; empty if it does not answer. */
-  Optional<List<ShardInfo>> list() {
-    List<ShardInfo> shards = new ArrayList<>();
-    Outcome outcome = call("list", each -> each.list().thenAccept(shards::addAll));
-    return outcome == Outcome.DONE ? Optional.of(shards) : Optional.empty();
+  /** The catalog's shards. */
+  List<ShardInfo> list() {
+    return query("list", Shards::list);
+  }
+
+  Optional<ShardInfo> info(long shard) {
+    return list().stream().filter(each -> each.id() == shard).findAny();
+  }
+
+  List<UnexpectedReplica> unexpected() {
+    return query("list unexpected replicas", Shards::unexpectedReplicas);
+  }
+
+  private <T> List<T> query(
+      String name, Function<Shards<?, ?, ?>, CompletableFuture<List<T>>> query) {
+    List<List<T>> answers = new ArrayList<>();
+    call(name, shards -> query.apply(shards).thenAccept(answers::add));
+    require(!answers.isEmpty(), "the catalog does not answer");
+    return answers.isEmpty() ? List.of() : answers.get(answers.size() - 1);
   }
 
   /** Creates a shard on these hosts and uses it; 0 if the library refuses that. */
@@ -117,10 +221,15 @@ final class DrillOperator {
       return 0;
     }
     world.operator.live.add(id);
-    for (int i = 0; i < 4; i++) {
-      require(serves(id), "the new shard " + id + " does not serve");
-    }
+    use(id);
     return id;
+  }
+
+  /** Makes some calls, which must succeed. */
+  void use(long shard) {
+    for (int i = 0; i < 5; i++) {
+      require(serves(shard), "shard " + shard + " does not serve");
+    }
   }
 
   /** Moves one of the shard's replicas to a host that has none. */
@@ -154,14 +263,5 @@ final class DrillOperator {
           }
           return world.clients.served.contains(shard);
         });
-  }
-
-  /** Every shard that has not forfeited its data must serve it. */
-  void requireServed(String when) {
-    for (long shard : List.copyOf(world.operator.live)) {
-      if (!world.checker(shard).isForfeited) {
-        require(serves(shard), "shard " + shard + " has all its data, and does not serve " + when);
-      }
-    }
   }
 }

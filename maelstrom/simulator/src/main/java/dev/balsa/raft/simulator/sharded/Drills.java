@@ -2,9 +2,13 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.model.RoleType;
-import dev.balsa.raft.shard.ShardInfo;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -18,16 +22,20 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
-/** What each {@link Drill} does and requires. */
+/** What each {@link Drill} does before the {@link Remedies}. */
 @NullMarked
 final class Drills {
+  /** The groups that may need the operator. */
+  final Set<Long> touched = new TreeSet<>();
+
+  Runnable afterRecovery = () -> {};
+
   private final Deployment<?> world;
   private final DrillOperator operator;
   private final SeededRandom random;
@@ -43,10 +51,24 @@ final class Drills {
     world.placements.isOff = true;
   }
 
-  private List<ShardInfo> catalog(String when) {
-    Optional<List<ShardInfo>> shards = operator.list();
-    operator.require(shards.isPresent(), "the catalog does not serve " + when);
-    return shards.orElse(List.of());
+  /** These hosts have just lost their data for good. */
+  private void onLost(List<Server<?>> hosts) {
+    Set<Long> lost = DrillOperator.idsOf(hosts);
+    List<Long> groups = new ArrayList<>(world.operator.live);
+    groups.add(Shards.CATALOG_GROUP);
+    for (long group : groups) {
+      if (!Quorums.isQuorum(world.placements.of(group), host -> !lost.contains(host))) {
+        touched.add(group);
+      }
+    }
+    for (Server<?> host : world.members()) {
+      ShardProgram<?, ?, ?> program = host.program();
+      if (program != null && !lost.contains(host.id())) {
+        program.machines.values().stream()
+            .filter(replica -> !replica.isClosed && host.host().find(replica.shard).isPresent())
+            .forEach(replica -> replica.checker.keep(replica.applied));
+      }
+    }
   }
 
   /**
@@ -77,7 +99,7 @@ final class Drills {
     snapshots.subList(earlier, snapshots.size()).forEach(Runnable::run);
 
     rewriteHistory();
-    indexes.forEach((id, index) -> world.checker(id).onRestoredTo(index));
+    world.operator.live.forEach(id -> world.checker(id).onRestoredTo(indexes.getOrDefault(id, 0L)));
     hosts.forEach(Server::retire);
     for (Server<?> host : hosts) {
       DatabaseVolume restored = world.newDatabaseVolume();
@@ -89,55 +111,123 @@ final class Drills {
       world.passMillis(random.between(0, 1_000));
     }
     world.passMillis(3_000);
-    String when = "after all hosts were restored from snapshots";
-    operator.requireServed(when);
-    requireNoStrayLeaders(catalog(when));
-    operator.createAndUse(operator.anyHosts(Deployment.REPLICAS));
   }
 
   private void changeSomething() {
-    List<ShardInfo> shards = catalog("before the restore");
-    if (shards.isEmpty()) {
-      return;
-    }
-    ShardInfo shard = Deployment.pick(shards, random);
+    long shard = Deployment.pick(world.operator.live, random);
     switch (random.below(3)) {
-      case 0 -> {
-        long created = operator.createAndUse(operator.anyHosts(Deployment.REPLICAS));
-        world.checker(created).isForfeited = true;
+      case 0 ->
+          touched.addAll(
+              List.of(
+                  Shards.CATALOG_GROUP,
+                  operator.createAndUse(operator.anyHosts(Deployment.REPLICAS))));
+      case 1 -> {
+        operator.info(shard).ifPresent(operator::moveAny);
+        touched.addAll(List.of(Shards.CATALOG_GROUP, shard));
       }
-      case 1 -> operator.moveAny(shard);
       default -> {
-        IntStream.range(0, 5).forEach(call -> operator.serves(shard.id()));
-        world.checker(shard.id()).isForfeited = true;
+        operator.use(shard);
+        touched.add(shard);
       }
     }
   }
 
-  private void requireNoStrayLeaders(List<ShardInfo> shards) {
-    for (ShardInfo shard : shards) {
-      operator.require(
-          !shard.problem().isEmpty()
-              || operator.await(
-                  () -> world.members().stream().noneMatch(host -> leadsUnplaced(host, shard))),
-          "a host outside the placement leads shard "
-              + shard.id()
-              + ", and no problem is reported");
+  /**
+   * One host is restored from before its only replica of a shard moved away. It starts alone
+   * several times, which raises that replica's term and index. Later the shard is moved back.
+   */
+  void restoreLeftover() {
+    List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
+    Server<?> source = hosts.get(0);
+    long target = hosts.get(1).id();
+    long shard = operator.createAndUse(List.of(source));
+    Volume log = new Volume(source.disk().volume());
+    DatabaseVolume databases = world.newDatabaseVolume();
+    source.databases.image().writeTo(databases.path);
+    operator.insist(ShardEvent.MOVE, shard, shards -> shards.move(shard, source.id(), target));
+    world.passMillis(500);
+
+    rewriteHistory();
+    hosts.forEach(Server::retire);
+    source.mount(log, databases);
+    world.checker(shard).outdatedHost = source.id();
+    for (long starts = random.between(1, 8); starts > 0; starts--) {
+      source.retire();
+      source.switchOn();
+      world.passMillis(700);
+    }
+    hosts.forEach(Server::switchOn);
+    world.passMillis(5_000);
+    world.checker(shard).outdatedHost = 0;
+    touched.add(Shards.CATALOG_GROUP);
+    operator.use(shard);
+    operator.call("move back", shards -> shards.move(shard, target, source.id()));
+  }
+
+  /** Two hosts die or lose their disks, while a third lags. One may return after the recovery. */
+  void loseQuorum() {
+    List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
+    long shard = operator.createAndUse(hosts);
+    Runnable reconnect = NetworkFaults.isolate(world, hosts.get(2));
+    if (random.oneIn(2)) {
+      operator.use(shard);
+    }
+    List<Server<?>> lost = hosts.subList(0, 2);
+    onLost(lost);
+    lost.get(0).retire();
+    loseHostOrDisks(lost.get(1));
+    reconnect.run();
+    if (random.oneIn(2)) {
+      afterRecovery =
+          () -> {
+            touched.forEach(group -> world.checker(group).outdatedHost = lost.get(0).id());
+            lost.get(0).switchOn();
+          };
     }
   }
 
-  private static boolean leadsUnplaced(Server<?> host, ShardInfo shard) {
-    return !shard.replicas().contains(host.id())
-        && host.nodes().stream()
-            .anyMatch(
-                node -> node.group() == shard.id() && node.status().role() == RoleType.LEADER);
+  private void loseHostOrDisks(Server<?> host) {
+    if (random.oneIn(2)) {
+      host.retire();
+    } else {
+      var unused = host.unmount();
+    }
+  }
+
+  /**
+   * The only replica of a shard moves, and the target is lost at some step before the source's
+   * removal.
+   */
+  void loseMoveTarget() {
+    List<Server<?>> hosts = operator.anyHosts(2);
+    long shard = operator.createAndUse(hosts.subList(0, 1));
+    long target = hosts.get(1).id();
+    world.admin.once(
+        "move " + shard, shards -> shards.move(shard, hosts.get(0).id(), target), failure -> {});
+    boolean waitsForVote = !random.oneIn(3);
+    long deadline = world.trueMillis() + DrillOperator.PATIENCE_MILLIS;
+    while (world.verdict().violation() == null
+        && world.trueMillis() < deadline
+        && !(waitsForVote
+            ? world.placements.of(shard).isVoter(target)
+            : world.placements.of(shard).contains(target))) {
+      world.pass(Deployment.MILLI / 10);
+    }
+    onLost(hosts.subList(1, 2));
+    loseHostOrDisks(hosts.get(1));
+    // Its promotion may have been appended.
+    touched.add(shard);
+    boolean[] hasEnded = {false};
+    world.admin.once("cancel", shards -> shards.cancelMove(shard), failure -> hasEnded[0] = true);
+    operator.require(
+        Property.RECOVERABILITY, operator.await(() -> hasEnded[0]), "cancelMove does not end");
   }
 
   /** Forces one host, and lets the others join empty. Only the survivor's shards can return. */
   void force() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
     Server<?> survivor = hosts.get(0);
-    Set<Long> kept = Set.copyOf(survivor.host().storedGroups());
+    Set<Long> kept = Set.copyOf(survivor.host().runningGroups());
     rewriteHistory();
     hosts.forEach(Server::retire);
     SimulatedFileSystem files = survivor.disk().volume().image();
@@ -157,14 +247,7 @@ final class Drills {
       host.mount(Volume.joining(host.id(), clusterId), world.newDatabaseVolume());
       host.switchOn();
     }
-    world.operator.live.retainAll(kept);
-    operator.requireServed("after a forced recovery");
-    for (ShardInfo shard : catalog("after a forced recovery")) {
-      boolean looksReady = shard.phase() == ShardInfo.Phase.READY && shard.problem().isEmpty();
-      operator.require(
-          !looksReady || operator.serves(shard.id()),
-          "shard " + shard.id() + " was lost in a forced recovery, and is listed as ready");
-    }
+    world.operator.live.stream().filter(shard -> !kept.contains(shard)).forEach(touched::add);
   }
 
   /** One or two hosts start once without their volumes, and then get them back. */
@@ -172,78 +255,35 @@ final class Drills {
     List<Server<?>> hosts = operator.anyHosts(random.between(1, 3));
     operator.createAndUse(hosts);
     List<Server<?>> unmounted = hosts.subList(0, hosts.size() / 2 + 1);
-    rewriteHistory();
-    List<Runnable> returns = new ArrayList<>();
-    for (Server<?> host : unmounted) {
-      Volume log = host.disk().volume();
-      DatabaseVolume databases = host.databases;
-      host.mount(Volume.empty(host.id()), world.newDatabaseVolume());
-      returns.add(() -> host.mount(log, databases));
-    }
+    List<Runnable> returns = unmounted.stream().map(Server::unmount).toList();
     world.passMillis(random.between(4_000, 8_000));
     returns.forEach(Runnable::run);
-    if (!List.copyOf(world.operator.live).stream().allMatch(operator::serves)) {
-      unmounted.forEach(this::reinstate);
-    }
-    operator.requireServed(
-        "after hosts " + DrillOperator.idsOf(unmounted) + " started once without their volumes");
   }
 
-  private void reinstate(Server<?> host) {
-    host.retire();
-    SimulatedFileSystem files = host.disk().volume().image();
-    try {
-      OfflineRecovery.of(SimulatedDisk.config(files)).reinstate();
-      host.mount(new Volume(host.id(), Volume.CLUSTER, files), host.databases);
-    } catch (IOException e) {
-      world.note("reinstate", host.id(), "is refused: " + e.getMessage());
-    }
-    host.switchOn();
-  }
-
-  /** One of the two hosts of a shard gets new disks. The other still has all the data. */
+  /** A host of a shard with one or two replicas gets new disks. */
   void replaceDiskUnderSmallShard() {
-    List<Server<?>> hosts = operator.anyHosts(2);
-    long shard = operator.createAndUse(hosts);
-    if (shard == 0) {
-      return;
-    }
-    Server<?> emptied = hosts.get(0);
-    emptied.mount(Volume.empty(emptied.id()), world.newDatabaseVolume());
-    if (!operator.serves(shard)
-        && operator.move(shard, emptied.id(), DrillOperator.idsOf(hosts))
-            == DrillOperator.Outcome.PENDING) {
-      operator.require(
-          operator.call("cancel", shards -> shards.cancelMove(shard))
-              != DrillOperator.Outcome.PENDING,
-          "shard "
-              + shard
-              + " lost one of two disks, and neither a move nor its cancellation ends");
-    }
+    List<Server<?>> hosts = operator.anyHosts(random.between(1, 2));
+    operator.createAndUse(hosts);
+    onLost(hosts.subList(0, 1));
+    var unused = hosts.get(0).unmount();
   }
 
-  /** A shard is created on a host that has just died for good. Some call must lead to a shard. */
+  /** A shard is created on a host that has just died for good. That succeeds or is refused. */
   void createOnDeadHost() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
     Set<Long> ids = DrillOperator.idsOf(hosts);
     long shard = world.operator.newShard(hosts.size());
-    Server<?> dead = hosts.get(0);
-    dead.retire();
-    if (operator.call("create " + shard, shards -> shards.create(shard, ids))
-        != DrillOperator.Outcome.PENDING) {
-      return;
-    }
-    operator.move(shard, dead.id(), ids);
-    Set<Long> living = DrillOperator.idsOf(operator.anyHosts(Deployment.REPLICAS));
-    if (operator.call("create again", shards -> shards.create(shard, living))
-            != DrillOperator.Outcome.DONE
-        && !operator.serves(shard)) {
-      operator.call("delete", shards -> shards.delete(shard));
-      operator.call("create anew", shards -> shards.create(shard, living));
-    }
+    onLost(hosts.subList(0, 1));
+    hosts.get(0).retire();
+    DrillOperator.Outcome outcome =
+        operator.call("create " + shard, shards -> shards.create(shard, ids));
     operator.require(
-        operator.serves(shard),
-        "shard " + shard + " was created on a dead host, and no call makes it serve");
+        Property.RECOVERABILITY,
+        outcome != DrillOperator.Outcome.PENDING,
+        "a create with one dead host neither succeeds nor is refused");
+    if (outcome == DrillOperator.Outcome.DONE) {
+      world.operator.live.add(shard);
+    }
   }
 
   /**
@@ -262,8 +302,6 @@ final class Drills {
         world.after(random.between(1_000, 3_000), host::switchOn);
       }
     }
-    IntStream.range(0, 5)
-        .forEach(
-            call -> operator.require(operator.serves(shard), "shard " + shard + " does not serve"));
+    operator.use(shard);
   }
 }

@@ -26,11 +26,18 @@ final class PlacementChecker {
   /** After a restore or a forced recovery, the configurations that it knows no longer apply. */
   boolean isOff;
 
+  /** By shard: the fewest voters that a resize or a recovery has asked for. */
+  private final Map<Long, Integer> fewest = new TreeMap<>();
+
   private final Verdict verdict;
   private final Map<Long, Membership> committed = new TreeMap<>();
 
   PlacementChecker(Verdict verdict) {
     this.verdict = verdict;
+  }
+
+  void allow(long shard, int voters) {
+    fewest.merge(shard, voters, Math::min);
   }
 
   Membership of(long group) {
@@ -58,7 +65,8 @@ final class PlacementChecker {
             .count();
     if (!isOff
         && group != Shards.CATALOG_GROUP
-        && voters < sizes.getOrDefault(group, Deployment.REPLICAS)) {
+        && voters < sizes.getOrDefault(group, Deployment.REPLICAS)
+        && voters < fewest.getOrDefault(group, Deployment.HOSTS)) {
       verdict.violated(
           Property.LAST_COPY,
           "shard "

@@ -28,6 +28,9 @@ final class PlacementWorkload {
   /** The host that is replaced by the last one. */
   final long leaving;
 
+  /** Off while a drill may need an unexpected replica. */
+  boolean discardsCopies = true;
+
   private final Deployment<?> world;
   private final AdminClient admin;
   private final SeededRandom random;
@@ -77,7 +80,7 @@ final class PlacementWorkload {
     List<UnexpectedReplica> now = new ArrayList<>();
     for (Server<?> server : world.members()) {
       ShardProgram<?, ?, ?> process = server.program();
-      if (process != null && !world.isDrill) {
+      if (process != null && discardsCopies) {
         process.<List<UnexpectedReplica>>call(
             () -> process.shards().unexpectedReplicas(),
             (found, failure) -> {
@@ -97,6 +100,7 @@ final class PlacementWorkload {
         && replica.host() == server.id()
         && !replica.reason().startsWith("no leader")) {
       world.marks().on(Excuse.COPY_DISCARDED);
+      world.deletions(replica.shard()).forget(server.id());
       world.note("discard", server.id(), replica.toString());
       process.call(
           () ->

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
+import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.sim.CrashMode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -150,6 +155,16 @@ final class Server<R> extends Machine {
       mount(log, own);
       isOutdated = true;
     };
+  }
+
+  /** Whether its log of this shard has an entry or a snapshot. */
+  boolean hasEntriesOf(long shard) {
+    try (Wal wal = Wal.open(SimulatedDisk.config(disk().volume().image()))) {
+      RecoveredLog log = wal.storedGroups().contains(shard) ? wal.recover(shard) : null;
+      return log != null && log.lastIndex() > 0;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Starts a host that was {@linkplain #retire shut down}. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
@@ -37,10 +38,16 @@ final class ShardChecker<S, I, R> {
   /** The highest index that a reply has reflected. */
   long seenIndex;
 
-  /** Whether a restore may rightly have dropped some of the shard's commands. */
-  boolean isForfeited;
+  /**
+   * A host whose replica the shard has left behind, or 0. It may replay its own history, but its
+   * replies are checked.
+   */
+  long outdatedHost;
 
-  /** Whether a restore has dropped only entries of the library's own, such as session ticks. */
+  /** No restore or recovery may drop the entries up to here. */
+  private long keptIndex;
+
+  /** Whether restored replicas may have different entries after {@link #keptIndex}. */
   private boolean mayFork;
 
   /** The checkpoints of databases that the newer release has opened. */
@@ -71,11 +78,49 @@ final class ShardChecker<S, I, R> {
 
   /** Some replicas have been restored to this index, and others to a later one. */
   void onRestoredTo(long index) {
+    keep(index);
     mayFork = lastEntryUpTo(Long.MAX_VALUE) > index;
+  }
+
+  /** A host that is left has applied this index. */
+  void keep(long index) {
+    keptIndex = Math.max(keptIndex, index);
+  }
+
+  /**
+   * A recovery continues from a replica that knows this index to be committed. It applies the rest
+   * of its log anew.
+   */
+  void onRecoveredFrom(long index) {
     log.tailMap(index, false).clear();
+    parts.values().forEach(part -> part.tailMap(index, false).clear());
+    states.keySet().removeIf(key -> key.index() > index);
+    seenIndex = Math.min(seenIndex, lastEntryUpTo(index));
+    latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
+  }
+
+  private boolean isOutdated(Position at) {
+    return at.host() == outdatedHost && Founding.generationOf(at.index()) == 0;
+  }
+
+  void requireKept() {
+    if (lastEntryUpTo(keptIndex) < keptIndex) {
+      world
+          .verdict()
+          .violated(
+              Property.LAST_COPY,
+              "shard "
+                  + shard
+                  + " was recovered without index "
+                  + keptIndex
+                  + ", which a host had");
+    }
   }
 
   void onEntry(Position at, long previous, byte[] entry, Applied<R> result) {
+    if (isOutdated(at)) {
+      return;
+    }
     int hash = Arrays.hashCode(entry);
     if (at.index() > lastEntryUpTo(Long.MAX_VALUE)) {
       log.put(at.index(), new Logged(hash, at));
@@ -156,7 +201,8 @@ final class ShardChecker<S, I, R> {
 
   void onAcknowledged(ClientCall call, Applied<R> result) {
     Logged entry = log.get(call.index);
-    if (isForfeited) {
+    if (mayFork && result.index() > keptIndex) {
+      world.marks().on(Excuse.HISTORY_REWRITTEN);
       return;
     }
     if (entry == null || call.index != result.index()) {
@@ -205,6 +251,9 @@ final class ShardChecker<S, I, R> {
   }
 
   void onState(Position at, int release, int schema, String text, String when) {
+    if (isOutdated(at)) {
+      return;
+    }
     Described known =
         states.putIfAbsent(
             new StateKey(at.index(), release, schema), new Described(at.host(), text));
@@ -224,7 +273,7 @@ final class ShardChecker<S, I, R> {
   }
 
   void violated(Property property, Position at, String detail) {
-    if (isForfeited || (mayFork && property == Property.STATE_MACHINE_SAFETY)) {
+    if (mayFork && at.index() >= keptIndex) {
       world.marks().on(Excuse.HISTORY_REWRITTEN);
       return;
     }

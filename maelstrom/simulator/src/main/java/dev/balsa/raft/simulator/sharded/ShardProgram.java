@@ -138,6 +138,10 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   protected void onTrace(Watch watch, TraceEvent event) {
     if (event instanceof TraceEvent.Started) {
       world.deletions(watch.group()).forget(id());
+    } else if (event instanceof TraceEvent.Configured now
+        && Watch.beginsRecovery(now.membership())) {
+      world.checker(watch.group()).onRecoveredFrom(watch.view().commit());
+      world.placements.allow(watch.group(), 1);
     }
   }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Figures;
@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -89,7 +88,7 @@ public final class ShardedRun<R> implements AutoCloseable {
   /** Starts the cluster, and waits until it has so many shards. */
   public void setUp(int count) {
     for (ShardEvent event : ShardEvent.values()) {
-      if (upgrades() || !event.needsUpgrade()) {
+      if (!event.needsDrill() && (upgrades() || !event.needsUpgrade())) {
         world.expect(event);
       }
     }
@@ -106,10 +105,15 @@ public final class ShardedRun<R> implements AutoCloseable {
     await(Property.LIVENESS, this::unfinishedCalls);
   }
 
-  /** Starts the clients, and an operator who has this long for its work. */
-  public void begin(long millis) {
+  /**
+   * Starts the clients, and an operator who has this long for its work. {@code turbulence} is
+   * injected during a drill.
+   */
+  public void begin(long millis, Fault turbulence) {
+    world.turbulence = turbulence;
     clients.start(operator.live);
     operator.start(millis);
+    world.resizes.schedule();
     if (upgrades()) {
       new RollingUpgrade<>(world, admin, first, last, millis)
           .start(world.member(operator.leaving % Deployment.REPLICAS + 1));
@@ -164,7 +168,7 @@ public final class ShardedRun<R> implements AutoCloseable {
         return;
       }
       if (world.trueMillis() > deadline) {
-        noteReplicas();
+        world.noteReplicas();
         world
             .verdict()
             .violated(
@@ -175,23 +179,6 @@ public final class ShardedRun<R> implements AutoCloseable {
                     + String.join("; ", problems));
       }
       world.passMillis(100);
-    }
-  }
-
-  private void noteReplicas() {
-    for (Server<R> server : world.allMachines()) {
-      if (server.program() != null) {
-        RaftHost host = server.program().host();
-        for (long group : new TreeSet<>(host.runningGroups())) {
-          host.find(group)
-              .ifPresent(
-                  node ->
-                      world.note(
-                          "status",
-                          server.id(),
-                          node.state() + " " + node.status() + " " + node.repairs()));
-        }
-      }
     }
   }
 }
