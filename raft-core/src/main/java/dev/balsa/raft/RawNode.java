@@ -522,7 +522,7 @@ public final class RawNode {
   /**
    * Whether a leader has shown that this log lacks entries that it acknowledged, or that a later
    * incarnation has replaced this one. The member then ignores all messages. Store the finding, and
-   * never start this incarnation again.
+   * let this incarnation take part again only through {@link #resume}.
    */
   public boolean hasLostEntries() {
     return raft.replacements().hasLostEntries();
@@ -535,6 +535,18 @@ public final class RawNode {
   public void withdraw() {
     raft.wake();
     raft.replacements().withdraw();
+  }
+
+  /**
+   * Ends a {@linkplain #withdraw withdrawal}. First pass an entry that covers all that this member
+   * may have acknowledged to {@link #setForgottenLog}. Until the log holds a committed entry of the
+   * new term, withdraw again at every start.
+   *
+   * @param term above every term in which this member may have voted or acknowledged an entry
+   */
+  public void resume(long term) {
+    raft.wake();
+    raft.replacements().resume(term);
   }
 
   /**

@@ -28,6 +28,7 @@ import org.jspecify.annotations.NullMarked;
  * UNSURE     all other founders have empty logs             INTACT
  * UNSURE     the host finds that the group has a history    REPLACING
  * REPLACING  a configuration binds this incarnation         INTACT
+ * LOST       the host has compared the voters' logs         INTACT
  * </pre>
  *
  * <p>To Raft a new incarnation is a new server. It therefore answers only peers that name it, and
@@ -91,6 +92,12 @@ public final class Replacements {
   public void withdraw() {
     state = State.LOST;
     raft.elections().becomeFollower(raft.term(), 0);
+  }
+
+  /** See {@link dev.balsa.raft.RawNode#resume}. */
+  public void resume(long term) {
+    state = State.INTACT;
+    raft.elections().becomeFollower(Math.max(term, raft.term()), 0);
   }
 
   /** Whether this member must not campaign. */

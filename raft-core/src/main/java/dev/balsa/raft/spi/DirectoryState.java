@@ -43,6 +43,8 @@ public final class DirectoryState {
     boolean needsProof;
     boolean isReplacement;
     boolean wasRefused;
+    boolean wasOutdated;
+    final TreeSet<Long> withdrawnGroups = new TreeSet<>();
     List<Skip> skips = List.of();
     final TreeSet<Long> formerGroups = new TreeSet<>();
     final TreeSet<Long> supersededGroups = new TreeSet<>();
@@ -63,6 +65,8 @@ public final class DirectoryState {
     next.needsProof = fields.needsProof;
     next.isReplacement = fields.isReplacement;
     next.wasRefused = fields.wasRefused;
+    next.wasOutdated = fields.wasOutdated;
+    next.withdrawnGroups.addAll(fields.withdrawnGroups);
     next.skips = fields.skips;
     next.formerGroups.addAll(fields.formerGroups);
     next.supersededGroups.addAll(fields.supersededGroups);
@@ -71,12 +75,12 @@ public final class DirectoryState {
     return new DirectoryState(next);
   }
 
-  /** Why this incarnation must never take part again; null if it may. */
+  /** Why no group may use this directory; null if they may. */
   public @Nullable HandshakeRefusal refusal() {
     return fields.refusal;
   }
 
-  /** What led to the {@link #refusal}, for people; empty without one. */
+  /** What led to the {@link #refusal} or the {@link #withdrawnGroups}, for people. */
   public String finding() {
     return fields.finding;
   }
@@ -128,6 +132,43 @@ public final class DirectoryState {
         next -> {
           next.supersededGroups.clear();
           next.supersededGroups.addAll(groups);
+        });
+  }
+
+  /**
+   * The groups whose replica must compare its log with its peers' before it takes part again. Used
+   * from feature level 3; an engine stores them and the {@link #finding} also without a {@link
+   * #refusal}.
+   */
+  public SortedSet<Long> withdrawnGroups() {
+    return Collections.unmodifiableSortedSet(fields.withdrawnGroups);
+  }
+
+  /** The same with exactly these {@link #withdrawnGroups} and this {@link #finding}. */
+  public DirectoryState withdrawing(Collection<Long> groups, String found) {
+    return with(
+        next -> {
+          next.withdrawnGroups.clear();
+          next.withdrawnGroups.addAll(groups);
+          next.finding = found;
+        });
+  }
+
+  /**
+   * Whether this directory stayed in use after a {@link #refusal}, so that it may have forgotten
+   * whole groups.
+   */
+  public boolean wasOutdated() {
+    return fields.wasOutdated;
+  }
+
+  /** The same without a {@link #refusal}, but it {@link #wasOutdated}. */
+  public DirectoryState onceOutdated() {
+    return with(
+        next -> {
+          next.refusal = null;
+          next.needsProof = false;
+          next.wasOutdated = true;
         });
   }
 

@@ -122,8 +122,26 @@ class LogProofTest {
   }
 
   @Test
-  void everyStoredGroupNeedsAProofAlsoOneThatDoesNotRun() throws IOException {
+  void aGroupWithoutAProofKeepsTheLogInPlaceAndTheOtherResumes() throws IOException {
     hosts = new OperatedCluster(2, true);
+    cluster = hosts.cluster;
+    cluster.all().forEach(member -> cluster.tickUntilDone(member.host.stopGroup(2)));
+    startWithFinding(1, hosts.stop(1));
+    cluster.tickUntilDone(hosts.member(1).host.stopGroup(2));
+    cluster.tick(100);
+    hosts.write("b");
+    assertThat(hosts.member(1).fatal).isNull();
+    assertThat(hosts.member(1).machine().commands()).containsExactly("a", "b");
+    assertThat(hosts.member(1).disk.directoryState().withdrawnGroups()).containsExactly(2L);
+
+    cluster.tickUntilDone(hosts.member(1).host.forceDeleteGroup(2));
+    cluster.tick(5);
+    assertThat(hosts.member(1).disk.directoryState().withdrawnGroups()).isEmpty();
+  }
+
+  @Test
+  void belowLevelThreeEveryStoredGroupNeedsAProofAlsoOneThatDoesNotRun() throws IOException {
+    hosts = new OperatedCluster(2, 2);
     cluster = hosts.cluster;
     cluster.all().forEach(member -> cluster.tickUntilDone(member.host.stopGroup(2)));
     startWithFinding(1, hosts.stop(1));
@@ -135,6 +153,28 @@ class LogProofTest {
     assertKept(1, "call forceDeleteGroup(2) here");
     cluster.tickUntilDone(hosts.member(1).host.forceDeleteGroup(2));
     assertProven(1);
+  }
+
+  @Test
+  void votersWhoseCommittedEntriesDifferDoNotResume() throws IOException {
+    hosts.stopAll();
+    MemoryLogEngine two = hosts.member(2).disk.copy();
+    MemoryLogEngine three = hosts.member(3).disk.copy();
+    cluster.all().forEach(member -> hosts.restart(member.id));
+    hosts.write("real");
+    hosts.write("real");
+    hosts.stopAll();
+    hosts.start(2, two);
+    hosts.start(3, three);
+    for (int i = 0; i < 5; i++) {
+      hosts.write("restored");
+    }
+    for (long id = 1; id <= 3; id++) {
+      startWithFinding(id, hosts.stop(id));
+    }
+    for (long id = 1; id <= 3; id++) {
+      assertKept(id, "wal compare");
+    }
   }
 
   @Test

@@ -21,6 +21,15 @@ final class OperatedCluster {
     write("a");
   }
 
+  /** With repair, and founded at this feature level. */
+  OperatedCluster(int groups, int featureLevel) {
+    cluster = new TestCluster(3, groups, options -> options.repair(true));
+    cluster.all().forEach(member -> member.transport.reportFeatureLevel(featureLevel));
+    cluster.tick(40);
+    cluster.all().forEach(member -> restart(member.id));
+    write("a");
+  }
+
   void write(String command) {
     CompletableFuture<Integer> result = cluster.leader().node().propose(Tally.command(command));
     cluster.tickUntilDone(result);

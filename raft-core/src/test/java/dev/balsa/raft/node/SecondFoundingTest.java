@@ -221,6 +221,45 @@ class SecondFoundingTest {
     assertThat(await(shard.propose(Tally.command("x")))).isEqualTo(1);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theSoleFounderOfAGrownClusterStopsOnANewDiskAndCanJoin(boolean repair) {
+    cluster = new TestCluster(1, 1, options -> options.repair(repair));
+    TestMember founder = cluster.leader();
+    for (long id = 2; id <= 3; id++) {
+      cluster.join(id);
+      cluster.tick(30);
+      await(
+          founder
+              .node()
+              .changeMembership(MembershipChange.none().addVoter(Member.of(id, "m" + id))));
+    }
+    await(founder.node().propose(Tally.command("a")));
+    cluster.tick(30);
+    cluster.crash(1);
+    cluster.cutOff(1);
+    founder.disk = TestCluster.disk(1, 9_001);
+    cluster.start(1);
+    cluster.tick(40);
+    cluster.crash(1);
+    cluster.start(1);
+    cluster.tick(5);
+
+    cluster.network.healAll();
+    cluster.tick(5);
+    assertThat(founder.node().state()).isEqualTo(NodeState.FAILED);
+    assertThat(founder.status().foundingConflict()).contains("founded twice", "join(...)");
+    cluster.crash(1);
+    assertThatThrownBy(() -> cluster.start(1)).hasMessageContaining("founded twice");
+    if (repair) {
+      founder.transport.close();
+      founder.disk = TestCluster.disk(1, 9_002);
+      founder.contacts = Members.of("2=m2");
+      cluster.start(1);
+      cluster.tickUntil(() -> founder.machine().commands().equals(List.of("a")));
+    }
+  }
+
   private <T> T await(CompletableFuture<T> future) {
     cluster.tickUntilDone(future);
     return future.join();

@@ -213,6 +213,18 @@ class FoundingTest {
   }
 
   @Test
+  void aMemberThatResumesVotesOnlyFromItsNewTermOn() {
+    TestNode node = empty();
+    node.raw().withdraw();
+    node.raw().resume(100);
+    node.receive(node.peer(2).asksForVote(99, id(4, 9)));
+    node.receive(node.peer(2).asksForVote(101, id(4, 9)));
+    assertThat(node.takeSent(RequestVoteResponse.class))
+        .extracting(RequestVoteResponse::granted)
+        .containsExactly(false, true);
+  }
+
+  @Test
   void aDeposedLeaderWithAnotherIdJoinsWithoutAConflict() {
     CoreCluster cluster = CoreCluster.of(3);
     cluster.nodes().forEach(node -> node.raw().setFoundingId(node.id()));

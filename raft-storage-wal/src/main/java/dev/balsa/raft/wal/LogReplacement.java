@@ -84,9 +84,10 @@ final class LogReplacement {
     try {
       wal = Wal.open(config);
     } catch (StateLostException e) {
-      StateFile replacement = plan(e, stored);
+      // A sole voter rules a replacement out, but must not keep the other groups from resuming.
+      StateFile replacement = hasGroupThatMayResume(e) ? null : plan(e, stored);
       if (!refuseIfOnlyShortened(e)) {
-        return replace(replacement);
+        return replace(replacement == null ? plan(e, stored) : replacement);
       }
       wal = Wal.open(config);
     }
@@ -102,6 +103,12 @@ final class LogReplacement {
     }
     wal.close();
     return replace(plan);
+  }
+
+  private static boolean hasGroupThatMayResume(StateLostException lost) {
+    return lost.configurations().values().stream()
+        .anyMatch(
+            last -> last.membership().featureLevel() >= 3 && last.membership().voters().size() > 1);
   }
 
   /**

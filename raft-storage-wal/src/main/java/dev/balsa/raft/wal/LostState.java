@@ -35,7 +35,7 @@ final class LostState {
    */
   static void applyTo(OfflineLog log) throws IOException {
     DirectoryState state = StateFile.stateOf(log.config, log.identity);
-    if (state.refusal() != null) {
+    if (state.refusal() != null || !state.withdrawnGroups().isEmpty()) {
       log.losses.add("the directory lacks writes that it acknowledged (" + state.finding() + ")");
     }
     SortedSet<Long> behind = new TreeSet<>(state.formerGroups());

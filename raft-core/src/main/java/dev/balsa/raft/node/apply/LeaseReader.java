@@ -99,7 +99,7 @@ public final class LeaseReader {
         && !group.health().suspension().isSuspended()
         && !applier.isFenced()
         && !group.health().hasFailed()
-        && !context.directory.hasFinding();
+        && !context.directory.hasFinding(group.id());
   }
 
   /** Called by the loop when the group stops. Reads that were accepted before are still served. */

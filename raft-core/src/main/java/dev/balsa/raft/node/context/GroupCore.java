@@ -239,6 +239,11 @@ public final class GroupCore {
     input().withdraw();
   }
 
+  public void resume(long term, EntryId forgotten) {
+    input().setForgottenLog(forgotten);
+    input().resume(term);
+  }
+
   public void beginRefounding(Membership next, long term) {
     input().beginRefounding(next, term);
   }

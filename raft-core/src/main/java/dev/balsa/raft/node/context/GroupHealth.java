@@ -27,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> Any.
  */
 public final class GroupHealth {
+  /** The group of the shard catalog. */
+  public static final long CATALOG_GROUP = 1_000_000_000_000_000_000L;
+
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final int SKIP_FEATURE_LEVEL = 3;
 
@@ -220,6 +223,18 @@ public final class GroupHealth {
 
   /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
   public void failForContradiction(long leader, String detail) {
+    if (id == CATALOG_GROUP && context.directory.withdrawals().isEnabled()) {
+      // Its timers and its last state start and route this host's shards, which are intact.
+      context
+          .directory
+          .withdrawals()
+          .onContradiction(
+              id,
+              "the leader contradicts a committed entry ("
+                  + detail
+                  + "), so the catalog's voters have lost writes or were restored from a backup");
+      return;
+    }
     fail(
         "the leader contradicts a committed entry",
         new IllegalStateException(

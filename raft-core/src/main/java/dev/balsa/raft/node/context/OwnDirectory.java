@@ -50,6 +50,7 @@ public final class OwnDirectory {
   private final AtomicInteger suspensions = new AtomicInteger();
   private final Map<Long, Long> databaseIndexes = new ConcurrentHashMap<>();
   private final Broadcast loops;
+  private final Withdrawals withdrawals;
   private volatile DirectoryState state;
 
   /** Why the state could not be stored; null if it is durable. */
@@ -60,7 +61,9 @@ public final class OwnDirectory {
 
   private volatile Runnable proofSearch = () -> {};
 
-  OwnDirectory(LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops) {
+  OwnDirectory(
+      LogEngine storage, boolean isRepairOn, Mailbox worker, Broadcast loops, LevelsInUse levels) {
+    this.withdrawals = new Withdrawals(this, storage, levels, loops);
     this.loops = loops;
     this.worker = worker;
     this.storage = storage;
@@ -89,6 +92,21 @@ public final class OwnDirectory {
     return state.refusal() != null || suspicion != null;
   }
 
+  /** Whether nothing may be served from the replica of this group. */
+  public boolean hasFinding(long group) {
+    // In this order, because the groups are withdrawn before the directory's finding ends.
+    return hasFinding() || withdrawals.isWithdrawn(group);
+  }
+
+  public Withdrawals withdrawals() {
+    return withdrawals;
+  }
+
+  /** Whether the finding is only that the log may have forgotten votes and entries. */
+  boolean isOlderCopy() {
+    return awaitsProof() && suspicion == null && state.refusal() == HandshakeRefusal.OLDER_COPY;
+  }
+
   /** What is wrong with this directory, for people; empty if nothing. */
   public String finding() {
     return state.refusal() != null ? state.finding() : Objects.requireNonNullElse(suspicion, "");
@@ -105,7 +123,7 @@ public final class OwnDirectory {
 
   /** Whether {@link #retry} is to be called from time to time. */
   public boolean isWaiting() {
-    return storeFailure != null || awaitsProof();
+    return storeFailure != null || awaitsProof() || withdrawals.hasAny();
   }
 
   /** Whether the member stays up to ask if its out-of-date log may be set aside. */
@@ -124,9 +142,7 @@ public final class OwnDirectory {
         Task.of(
             () -> {
               maybeStoreAgain();
-              if (awaitsProof()) {
-                proofSearch.run();
-              }
+              proofSearch.run();
             }));
   }
 
@@ -137,7 +153,7 @@ public final class OwnDirectory {
   }
 
   /** Takes effect at once. If the disk is full, the member abstains until a retry succeeds. */
-  private void change(DirectoryState next) {
+  void change(DirectoryState next) {
     suspensions.incrementAndGet();
     state = next;
     try {
@@ -271,7 +287,7 @@ public final class OwnDirectory {
     }
   }
 
-  /** The database of this group has applied this index, which the log lacks. */
+  /** The database of this group has applied this index, which the log lacks; 0 if it has not. */
   public void onDatabaseAhead(long group, long index) {
     databaseIndexes.put(group, index);
   }
@@ -282,7 +298,7 @@ public final class OwnDirectory {
   }
 
   /**
-   * Stores that this incarnation must never take part again.
+   * Stores that no group may use this directory.
    *
    * @param groups the last configuration of each group
    * @return the exception to stop with; null if the member goes on, serving nothing, until peers
@@ -292,8 +308,9 @@ public final class OwnDirectory {
       HandshakeRefusal reason, String finding, Map<Long, Membership> groups) {
     if (state.refusal() == null) {
       change(state.refused(reason, finding).needingProof(true));
+      withdrawals.onHostFinding();
     }
-    return mayRepair() && obstacle(groups) == null ? null : withoutRepair(reason, finding, groups);
+    return mayRepair() && staysUp(groups) ? null : withoutRepair(reason, finding, groups);
   }
 
   /**
@@ -326,9 +343,17 @@ public final class OwnDirectory {
   /** The exception for a finding of an earlier run; null if there is none, or it awaits a proof. */
   public @Nullable PeerRefusalException storedRefusal(Map<Long, Membership> groups) {
     HandshakeRefusal reason = state.refusal();
-    return reason == null || (awaitsProof() && obstacle(groups) == null)
+    return reason == null || (awaitsProof() && staysUp(groups))
         ? null
         : withoutRepair(reason, state.finding(), groups);
+  }
+
+  /** A sole voter rules a new log out, but the other groups can resume on this one. */
+  private boolean staysUp(Map<Long, Membership> groups) {
+    return obstacle(groups) == null
+        || (isOlderCopy()
+            && withdrawals.isEnabled()
+            && groups.values().stream().anyMatch(each -> each.voters().size() > 1));
   }
 
   /** Why repair cannot help a member with these configurations; null if it can. */

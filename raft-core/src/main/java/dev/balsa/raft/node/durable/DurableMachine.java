@@ -450,7 +450,7 @@ public final class DurableMachine {
     } else if (!health.suspension().isStateIntact()) {
       isSound = false;
     }
-    if (stored > 0 || !isSound) {
+    if (stored > 0 || indexAheadOfOwnLog > 0 || !isSound) {
       installer.saveOld(isSound);
     }
   }

@@ -15,6 +15,7 @@ import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.repair.LogCheckServer;
+import dev.balsa.raft.node.repair.LogComparisons;
 import dev.balsa.raft.node.repair.LogProof;
 import dev.balsa.raft.node.repair.Scrubber;
 import dev.balsa.raft.node.sched.AgentGroup;
@@ -70,7 +71,13 @@ public final class Host {
     this.gate = new PeerGate(context, peers, groups);
     LogProof proof = new LogProof(context, peers.reports(), groups, log);
     LogCheckServer checks = new LogCheckServer(context, groups, proof);
-    context.directory.onProofNeeded(proof::search);
+    LogComparisons comparisons = new LogComparisons(context, peers, groups);
+    context.directory.onProofNeeded(
+        () -> {
+          comparisons.run();
+          proof.search();
+        });
+    gate.onComparison(comparisons::onMessage);
     gate.onLogCheck(checks::onMessage);
     gate.onHistoryQuery(new HistoryQueries(context, peers, groups, log)::onQuery);
     this.recovery = new RecoveryService(context, peers, groups, log);

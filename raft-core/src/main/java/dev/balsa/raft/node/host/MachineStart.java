@@ -121,6 +121,7 @@ final class MachineStart<R> {
 
   /** With repair on, a database that is ahead of its own log is a finding like any other loss. */
   private @Nullable DurableMachine openFor(RecoveredLog log) throws IOException {
+    context.directory.onDatabaseAhead(health.id(), 0);
     try {
       return open(log.lastIndex(), false);
     } catch (IllegalStateException e) {
@@ -145,10 +146,14 @@ final class MachineStart<R> {
                 + " belongs to another log of this member: this log is an older copy, or the wrong machine directory is mounted");
       } else {
         context.directory.onDatabaseAhead(health.id(), durable.indexAheadOfOwnLog());
-        context.directory.refuse(
-            HandshakeRefusal.OLDER_COPY,
-            database + " is ahead of the log, which has lost entries or is an older copy",
-            groups);
+        // Otherwise the loss is known, and the other groups have been withdrawn for it before.
+        if (!context.directory.state().wasOutdated()
+            || !context.directory.withdrawals().isListed(health.id())) {
+          context.directory.refuse(
+              HandshakeRefusal.OLDER_COPY,
+              database + " is ahead of the log, which has lost entries or is an older copy",
+              groups);
+        }
       }
       isAhead = true;
       return durable;

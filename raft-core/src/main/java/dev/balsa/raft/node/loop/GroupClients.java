@@ -161,11 +161,13 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     Refusal obstacle = obstacle();
     if (obstacle != null) {
       endings.end(() -> read.refuse(obstacle));
-    } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding())) {
+    } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding(group.id()))) {
       Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
       endings.end(() -> read.refuse(refusal));
     } else if (read.isLocal
-        || (read.leaseIndex > 0 && !core.isRestoring() && !context.directory.hasFinding())) {
+        || (read.leaseIndex > 0
+            && !core.isRestoring()
+            && !context.directory.hasFinding(group.id()))) {
       endings.end(() -> parts.applier().readLocally(read));
     } else {
       read.leaseIndex = 0;

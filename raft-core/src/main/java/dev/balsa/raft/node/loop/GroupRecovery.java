@@ -10,6 +10,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
@@ -78,9 +79,9 @@ public final class GroupRecovery implements GroupPart {
 
   /** Why this replica cannot be the source; empty if it can. */
   public String problem() {
-    if (core.hasLostEntries()) {
+    if (core.hasLostEntries() && !context.directory.withdrawals().mayResume()) {
       return "its directory is out of date";
-    } else if (core.isAbstaining()) {
+    } else if (core.isAbstaining() && !core.hasLostEntries()) {
       return "it replaces a lost replica, and has not caught up";
     } else if (core.firstCorruptIndex() != 0) {
       return "entry " + core.firstCorruptIndex() + " is corrupt";
@@ -104,6 +105,16 @@ public final class GroupRecovery implements GroupPart {
         next.founding().index());
     wake.run();
     core.beginRefounding(next, term);
+    Withdrawals withdrawals = context.directory.withdrawals();
+    if (core.hasLostEntries() || withdrawals.isListed(group.id())) {
+      // What it may have forgotten was promised to the old founding.
+      context.fetches.add(
+          Task.of(
+              () -> {
+                withdrawals.resume(group.id(), new Withdrawals.Permit(term, EntryId.ZERO));
+                group.post(group::touch);
+              }));
+    }
   }
 
   /** The core has received a message of this founding. Returns whether a recovery explains it. */

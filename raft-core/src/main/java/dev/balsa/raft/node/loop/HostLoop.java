@@ -284,6 +284,13 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   public void onDirectoryChanged() {
     if (context.directory.hasFinding()) {
       tellGroups(GroupLoop::onFinding);
+    } else if (context.directory.withdrawals().hasAny()) {
+      tellGroups(
+          group -> {
+            if (context.directory.hasFinding(group.id())) {
+              group.onFinding();
+            }
+          });
     }
   }
 

@@ -36,9 +36,15 @@ final class BootEpochs {
 
     /** A higher epoch alone proves nothing: a copy gets one by being restarted often enough. */
     boolean follows(Start other, List<Long> lineage) {
-      return epoch > other.epoch
-          && (lineage.isEmpty() || other.mark == 0 || lineage.contains(other.mark));
+      return lineage.contains(supersedingMark(mark))
+          || (epoch > other.epoch
+              && (lineage.isEmpty() || other.mark == 0 || lineage.contains(other.mark)));
     }
+  }
+
+  /** In the lineage of the start with this mark: it has accounted for what all others promised. */
+  static long supersedingMark(long mark) {
+    return ~mark;
   }
 
   private final Map<MemberId, Start> seen = new LinkedHashMap<>(16, 0.75f, true);

@@ -10,7 +10,9 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
+import java.util.Collection;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
@@ -52,6 +54,42 @@ public final class FoundingConflicts {
         LINGER_ELECTIONS * context.options.tick().toNanos() * context.options.electionTicks();
     context.metrics.foundingConflicts.readFrom(
         () -> conflicts.keySet().stream().filter(group -> !of(group).isEmpty()).count());
+  }
+
+  /** A founding id. The incarnation and the boot mark are random, and a simulation replays them. */
+  public static long draw(MemberId self, long bootEpoch, long bootMark, long group) {
+    long id = 0;
+    for (long part : new long[] {self.incarnation(), bootMark, bootEpoch, group}) {
+      id = (id ^ part) * 0x9e3779b97f4a7c15L;
+      id ^= id >>> 29;
+    }
+    return id == 0 ? 1 : id;
+  }
+
+  /** Whether this very directory has founded all its groups, and knows no other member in any. */
+  boolean isLoneFounder(Collection<? extends PeerGroup> groups) {
+    return !groups.isEmpty()
+        && !context.directory.state().isReplacement()
+        && groups.stream()
+            .allMatch(group -> group.membership().members().size() == 1 && isFoundedHere(group))
+        && groups.size() >= context.directory.withdrawals().storedGroups().size();
+  }
+
+  private boolean isFoundedHere(PeerGroup group) {
+    Founding founding = group.membership().founding();
+    Map<Long, Long> starts = new TreeMap<>(context.directory.state().bootMarks());
+    starts.putIfAbsent(1L, 0L); // a start without a mark is not recorded
+    starts.put(context.identity.bootEpoch(), context.identity.bootMark());
+    return founding.index() == 1
+        && starts.entrySet().stream()
+            .anyMatch(
+                start ->
+                    founding.id()
+                        == draw(
+                            context.identity.member(),
+                            start.getKey(),
+                            start.getValue(),
+                            group.id()));
   }
 
   /** The current conflict of this group, with its remedy; empty if there is none. */
@@ -141,6 +179,6 @@ public final class FoundingConflicts {
     return new PeerRefusalException(
         HandshakeRefusal.WRONG_CLUSTER,
         finding
-            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and join with an empty one. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it");
+            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it");
   }
 }

@@ -98,6 +98,9 @@ final class OwnRefusals {
         marks.add(confirmed.get(peer));
       }
     }
+    if (context.directory.withdrawals().supersedesOtherStarts()) {
+      marks.add(BootEpochs.supersedingMark(context.identity.bootMark()));
+    }
     return marks;
   }
 
@@ -234,7 +237,7 @@ final class OwnRefusals {
         seen.epoch() < epoch
             ? new Start(seen.epoch(), bootMarks().getOrDefault(seen.epoch(), 0L))
             : new Start(epoch, context.identity.bootMark());
-    if (!own.isOutdatedBy(seen)) {
+    if (!own.isOutdatedBy(seen) || context.directory.withdrawals().supersedesOtherStarts()) {
       // The peer has missed some starts, or it refused a late handshake of an earlier run.
       synchronized (confirmed) {
         confirmed.put(peer, seen.mark());

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.message.AppendEntriesResponse;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
@@ -9,9 +10,12 @@ import dev.balsa.raft.message.Route;
 import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Ready;
+import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake.Stage;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -124,6 +128,14 @@ public final class OwnRun {
     if (reports.statesStage(peer)) {
       LogIdentity self = context.identity;
       Route route = new Route(self.member(), new MemberId(peer, reports.incarnation(peer)));
+      if (context.directory.withdrawals().supersedesOtherStarts()
+          && reports.featureLevel(peer) >= Withdrawals.FEATURE_LEVEL) {
+        byte[] mark = ByteBuffer.allocate(Long.BYTES).putLong(self.bootMark()).array();
+        context.transport.send(
+            0,
+            new MemberQuery(
+                route, new RequestId(self.bootEpoch(), 1), false, PeerGate.RESUMED_TOPIC, mark));
+      }
       int level = context.levels.own();
       context.transport.send(0, new StartNotice(route, self.bootEpoch(), self.bootMark(), level));
     }

@@ -25,6 +25,7 @@ import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,6 +43,12 @@ import org.slf4j.LoggerFactory;
 public final class PeerGate implements Transport.Listener {
   /** The topic of the {@link MemberQuery} that the host answers, and not a group. */
   public static final int RECOVERY_TOPIC = 30;
+
+  /** The topic under which withdrawn replicas compare logs; the host answers it too. */
+  public static final int COMPARISON_TOPIC = 40;
+
+  /** The topic of the notice that an older copy has resumed. */
+  static final int RESUMED_TOPIC = 41;
 
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
@@ -71,6 +78,7 @@ public final class PeerGate implements Transport.Listener {
   private final AtomicLong lastNonMember = new AtomicLong();
 
   private final Set<Long> formerClusterIds;
+  private volatile BiConsumer<Long, MemberQuery> comparisons = (group, query) -> {};
   private volatile BiConsumer<Long, LogCheck> logChecks = (group, check) -> {};
   private volatile BiConsumer<Long, Replacement> historyQueries = (group, query) -> {};
   private volatile BiConsumer<Long, MemberQuery> recoveryQueries = (group, query) -> {};
@@ -103,6 +111,11 @@ public final class PeerGate implements Transport.Listener {
     recoveryQueries = receiver;
   }
 
+  /** Sets the receiver of {@link #COMPARISON_TOPIC}. */
+  public void onComparison(BiConsumer<Long, MemberQuery> receiver) {
+    comparisons = receiver;
+  }
+
   /** Limits the host's repeated warnings about its peers. */
   public RefusalLog warnings() {
     return refusalLog;
@@ -123,6 +136,20 @@ public final class PeerGate implements Transport.Listener {
     }
     if (message instanceof MemberQuery query && query.topic() == RECOVERY_TOPIC) {
       recoveryQueries.accept(group, query);
+      return;
+    }
+    if (message instanceof MemberQuery query && query.topic() == COMPARISON_TOPIC) {
+      comparisons.accept(group, query);
+      return;
+    }
+    if (message instanceof MemberQuery notice
+        && notice.topic() == RESUMED_TOPIC
+        && notice.payload().length == Long.BYTES) {
+      long mark = ByteBuffer.wrap(notice.payload()).getLong();
+      bootEpochs.highest(
+          notice.route().from(),
+          new Start(notice.request().bootEpoch(), mark),
+          List.of(BootEpochs.supersedingMark(mark)));
       return;
     }
     if (message instanceof StartNotice notice) {
@@ -148,7 +175,7 @@ public final class PeerGate implements Transport.Listener {
       return;
     }
     maybeAnswerStranger(message);
-    if (!at.access().admits(message)) {
+    if (context.directory.hasFinding(group) || !at.access().admits(message)) {
       return;
     }
     if (!at.offer(message)) {
@@ -263,6 +290,12 @@ public final class PeerGate implements Transport.Listener {
           self);
       return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
     }
+    if (!handshake.to().matches(self) && peers.conflicts().isLoneFounder(groups.all())) {
+      // No member of a founding that began here can know an earlier directory of this member.
+      context.directory.suspendFor(
+          () -> groups.all().forEach(group -> peers.conflicts().supersede(group, from.id())));
+      return RefusedHandshake.of(HandshakeRefusal.NOT_FOR_ME);
+    }
     peers.ownRun().onReached();
     // A member that has withdrawn promises nothing, and must be able to ask for its proof.
     RefusedHandshake outdated =
@@ -367,6 +400,8 @@ public final class PeerGate implements Transport.Listener {
     return isReplacement()
         || peers.mayNeedRepair()
         || context.directory.hasFinding()
+        || (context.directory.mayRepair() && context.directory.withdrawals().canContain())
+        || peers.conflicts().isLoneFounder(groups.all())
         || ownRefusals.hasMetOther();
   }
 

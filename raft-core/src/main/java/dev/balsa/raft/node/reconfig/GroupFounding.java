@@ -11,9 +11,9 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.peers.FoundingConflicts;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.HostLogger;
-import dev.balsa.raft.spi.LogIdentity;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
@@ -45,20 +45,12 @@ public final class GroupFounding implements GroupPart {
     this.peers = peers;
     this.core = core;
     this.isKnownNew = context.state.newGroups.contains(group);
-    core.setFoundingId(draw(context.identity, group));
-  }
-
-  /** The incarnation and the boot mark are random, and a simulation replays them. */
-  private static long draw(LogIdentity identity, long group) {
-    long id = 0;
-    for (long part :
-        new long[] {
-          identity.member().incarnation(), identity.bootMark(), identity.bootEpoch(), group
-        }) {
-      id = (id ^ part) * 0x9e3779b97f4a7c15L;
-      id ^= id >>> 29;
-    }
-    return id == 0 ? 1 : id;
+    core.setFoundingId(
+        FoundingConflicts.draw(
+            context.identity.member(),
+            context.identity.bootEpoch(),
+            context.identity.bootMark(),
+            group));
   }
 
   @Override

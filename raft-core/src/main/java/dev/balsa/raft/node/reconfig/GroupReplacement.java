@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.Task;
 import java.io.IOException;
@@ -64,6 +65,15 @@ public final class GroupReplacement implements GroupPart {
   private long blockedAt = NEVER;
   private boolean isStopping;
   private boolean isWithdrawn;
+
+  /** Whether it has asked a leader to bind this directory since it started. */
+  private boolean hasAsked;
+
+  /** The permit that was acted on last. */
+  private Withdrawals.@Nullable Permit permit;
+
+  /** Null unless the replica is resuming. */
+  private @Nullable Resumption resumption;
 
   /** Set once the finding is stored. */
   private @Nullable PeerRefusalException loss;
@@ -120,13 +130,72 @@ public final class GroupReplacement implements GroupPart {
   public boolean intercept(Message message) {
     isDecided &= !showsGroupIsNotNew(message);
     maybeBegin();
-    if (isStopping) {
+    if (!isStopping && showsForgottenReplica(message)) {
+      withdrawFor("this directory is an older copy, and may have forgotten a replica");
+    }
+    if (isStopping || (resumption != null && resumption.intercept(message))) {
       return true;
     }
     if (core.isAbstaining() && !core.hasLostEntries()) {
       observe(message);
     }
     return false;
+  }
+
+  /**
+   * A copy that has resumed keeps its incarnation, which groups that it has forgotten still bind.
+   */
+  private boolean showsForgottenReplica(Message message) {
+    return core.isAbstaining()
+        && !hasAsked
+        && context.directory.state().wasOutdated()
+        && message.route().isFounded()
+        && message.route().to().equals(self)
+        && core.status().last().index() == 0;
+  }
+
+  @Override
+  public void onMessage(Message message) {
+    // That one group binds another directory says nothing about the log that the others use.
+    if (core.hasLostEntries()
+        && !isStopping
+        && !message.route().to().matches(self)
+        && context.directory.mayRepair()
+        && context.directory.withdrawals().canContain()) {
+      withdrawFor("the group has bound another directory of this member");
+    }
+  }
+
+  private void withdrawFor(String finding) {
+    isStopping = true;
+    core.withdraw();
+    context.directory.suspendFor(() -> context.directory.withdrawals().withdraw(id, finding));
+  }
+
+  /** Withdraws or resumes the core, as the directory's state requires. */
+  private void followDirectory() {
+    if (context.directory.hasFinding(id)) {
+      if (!isWithdrawn) {
+        isWithdrawn = true;
+        isStopping = true;
+        isDecided = true;
+        resumption = null;
+        core.withdraw();
+      }
+      return;
+    }
+    Withdrawals.Permit next = context.directory.withdrawals().permit(id);
+    if (next != null && (isWithdrawn || !next.equals(permit))) {
+      permit = next;
+      isWithdrawn = false;
+      isStopping = false;
+      isDecided = true;
+      resumption = new Resumption(context, group, core, next);
+    } else if (isWithdrawn) {
+      // It was created while the directory's finding became a list of groups.
+      isWithdrawn = false;
+      withdrawFor(context.directory.state().finding());
+    }
   }
 
   /**
@@ -151,6 +220,7 @@ public final class GroupReplacement implements GroupPart {
   }
 
   private void send(Replacement message) {
+    hasAsked |= message.kind() == Replacement.Kind.REQUEST;
     if (message.kind() != Replacement.Kind.LOST_ENTRIES) {
       context.transport.send(id, message);
       return;
@@ -218,12 +288,7 @@ public final class GroupReplacement implements GroupPart {
 
   /** A peer may reveal at any time that the directory was emptied. */
   private void maybeBegin() {
-    if (!isWithdrawn && context.directory.hasFinding()) {
-      isWithdrawn = true;
-      isStopping = true;
-      isDecided = true;
-      core.withdraw();
-    }
+    followDirectory();
     if (isDecided || !context.directory.state().isReplacement()) {
       return;
     }
@@ -290,6 +355,10 @@ public final class GroupReplacement implements GroupPart {
       }
       return;
     }
+    if (resumption != null && !resumption.advance()) {
+      return;
+    }
+    resumption = null;
     isUnsure &= core.isAbstaining();
     isLate &= core.isAbstaining();
     if (!isRepairing && !isUnsure && !isLate) {

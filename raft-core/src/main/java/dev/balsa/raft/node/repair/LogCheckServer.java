@@ -57,7 +57,7 @@ public final class LogCheckServer {
 
   private void onQuery(long id, LogCheck query) {
     // A directory that is out of date itself proves nothing.
-    if (!context.directory.isTrusted()) {
+    if (!context.directory.isTrusted() || context.directory.withdrawals().isListed(id)) {
       return;
     }
     PeerGroup group = groups.find(id);

@@ -78,7 +78,12 @@ public final class LogProof {
     if (context.state.closing) {
       return;
     }
-    if (isListed) {
+    if (!context.directory.awaitsProof()) {
+      // A group has resumed on this log, so what was proven no longer holds.
+      isListing &= !isListed;
+      isListed = false;
+      unproven.clear();
+    } else if (isListed) {
       ask();
     } else if (!isListing) {
       isListing = true;
@@ -113,7 +118,7 @@ public final class LogProof {
             () -> {
               claims.forEach(claim -> unproven.put(claim.group, claim));
               isListed = true;
-              ask();
+              search();
             }));
   }
 
@@ -263,6 +268,12 @@ public final class LogProof {
   }
 
   private void finish() {
+    // A sole voter's log is never set aside.
+    if (!context.directory.awaitsProof()
+        || (context.directory.withdrawals().canContain()
+            && context.directory.obstacle(groups.memberships()) != null)) {
+      return;
+    }
     PeerRefusalException end = context.directory.onProof();
     if (end != null) {
       context.state.fail("its data directory is out of date", end);

@@ -42,7 +42,8 @@ class ContextRaceTest {
                   }
                   return method.invoke(disk, arguments);
                 });
-    OwnDirectory directory = new OwnDirectory(preempted, true, new Mailbox(), new Broadcast());
+    OwnDirectory directory =
+        new OwnDirectory(preempted, true, new Mailbox(), new Broadcast(), new LevelsInUse());
 
     preemption.runToPoint(() -> directory.replaceOrAbstain(List.of(1L)));
 

@@ -4,15 +4,21 @@ package dev.balsa.raft.node.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Corrupt entries and markers under a durable state machine. */
 class DurableRepairTest {
@@ -128,6 +134,49 @@ class DurableRepairTest {
           .first()
           .asString()
           .contains("ahead of the log", "keeps its files");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void databasesThatAreAheadOfTheirLogsStopOnlyTheirGroup(int restored, @TempDir Path root)
+      throws IOException {
+    DurableCluster hosts = repairing(root);
+    List<Peer> all = List.of(hosts.peer(1), hosts.peer(2), hosts.peer(3));
+    all.forEach(peer -> hosts.await(peer.host.groupAsync(2, new Tally(), hosts.first())));
+    hosts.tick(40);
+    List<MemoryLogEngine> backups = all.stream().map(peer -> peer.disk.copy()).toList();
+    hosts.write(5);
+    hosts.tick(2);
+    all.forEach(Peer::compact);
+    for (int i = 0; i < restored; i++) {
+      all.get(i).disk = backups.get(i);
+    }
+
+    for (int start = 1; start <= 2; start++) {
+      all.forEach(Peer::crash);
+      List<RaftNode<Integer>> intact = new ArrayList<>();
+      for (Peer peer : all) {
+        peer.start();
+        intact.add(hosts.await(peer.host.groupAsync(2, new Tally(), hosts.first())));
+      }
+      hosts.tick(150);
+      assertThat(hosts.await(intact.get(0).propose(Tally.command("x")))).isEqualTo(start);
+      if (restored == 3) {
+        assertThat(all.get(0).host.repairs())
+            .anyMatch(
+                repair ->
+                    repair.group() == 1
+                        && repair
+                            .description()
+                            .contains("restore newer logs, or an older database"));
+        assertThat(all.get(0).commandsIn("data")).isEqualTo(hosts.expected);
+      } else {
+        hosts.write(1);
+        all.forEach(hosts::awaitCaughtUp);
+        assertThat(all.get(0).host.repairs()).isEmpty();
+        assertThat(all.get(0).commandsIn("kept-1")).hasSize(10);
+      }
     }
   }
 

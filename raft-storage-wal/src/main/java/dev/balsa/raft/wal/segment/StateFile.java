@@ -58,6 +58,8 @@ public record StateFile(
   /** UNREPAIRABLE is set only so that commit c2f0d16d, which asks for no proof, keeps the log. */
   private static final int ONLY_UNPROVEN = 16;
 
+  private static final int WAS_OUTDATED = 32;
+
   private static final int HEADER_BYTES = 8;
   private static final int ALIGNMENT = 4_096;
   private static final int MAX_BYTES = 256 << 20;
@@ -199,6 +201,7 @@ public record StateFile(
             | (state.isRepairable() ? 0 : UNREPAIRABLE)
             | (refusal == null || state.needsProof() ? 0 : PROVEN)
             | (state.wasRefused() ? WAS_REFUSED : 0)
+            | (state.wasOutdated() ? WAS_OUTDATED : 0)
             | (state.needsProof() && state.isRepairable() ? UNREPAIRABLE | ONLY_UNPROVEN : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {
@@ -216,15 +219,16 @@ public record StateFile(
       out.writeLong(deleted.getValue().last().term());
       out.writeLong(deleted.getValue().last().index());
     }
+    boolean usesLevelThree = !state.skips().isEmpty() || !state.withdrawnGroups().isEmpty();
     // Commit c2f0d16d neither reads nor writes the rest.
-    if (!state.supersededGroups().isEmpty() || !state.skips().isEmpty()) {
+    if (!state.supersededGroups().isEmpty() || usesLevelThree) {
       out.writeInt(state.supersededGroups().size());
       for (long group : state.supersededGroups()) {
         out.writeLong(group);
       }
     }
     // Only at feature level 3, which no release that would drop them can run.
-    if (!state.skips().isEmpty()) {
+    if (usesLevelThree) {
       out.writeInt(state.skips().size());
       for (DirectoryState.Skip skip : state.skips()) {
         out.writeLong(skip.group());
@@ -232,6 +236,12 @@ public record StateFile(
         out.writeLong(skip.entry().term());
         out.writeLong(skip.entry().index());
         out.writeBoolean(skip.isDecided());
+      }
+    }
+    if (!state.withdrawnGroups().isEmpty()) {
+      out.writeInt(state.withdrawnGroups().size());
+      for (long group : state.withdrawnGroups()) {
+        out.writeLong(group);
       }
     }
     return bytes.toByteArray();
@@ -277,7 +287,13 @@ public record StateFile(
       SkipId entry = new SkipId(in.readLong(), in.readLong(), in.readLong());
       skips.add(new DirectoryState.Skip(group, entry, in.readBoolean()));
     }
+    List<Long> withdrawn = new ArrayList<>();
+    for (int left = in.available() > 0 ? in.readInt() : 0; left > 0; left--) {
+      withdrawn.add(in.readLong());
+    }
     DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded).skipping(skips);
+    state = state.withdrawing(withdrawn, finding);
+    state = (flags & WAS_OUTDATED) != 0 ? state.onceOutdated() : state;
     state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
     state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;

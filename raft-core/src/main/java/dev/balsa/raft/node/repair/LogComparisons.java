@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.repair;
+
+import dev.balsa.raft.message.MemberQuery;
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Withdrawals;
+import dev.balsa.raft.node.peers.GroupTable;
+import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.peers.PeerGate;
+import dev.balsa.raft.node.peers.PeerGroup;
+import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.RequestGate;
+import dev.balsa.raft.node.sched.Task;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the log of each withdrawn replica with its peers' until the {@link ResumeRules} let it
+ * resume, and answers the same question of other hosts.
+ *
+ * <p><b>Threads.</b> The fetch worker's, but for {@link #onMessage}.
+ */
+@NullMarked
+public final class LogComparisons {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
+  /** More messages are dropped, and the question is repeated. */
+  private static final int MAX_WAITING = 16_384;
+
+  /** In rounds, of which an election timeout has about four. */
+  private static final int BLOCKED_AFTER = 20;
+
+  /** For how many rounds a replica leaves the {@link LogProof} time to replace the whole log. */
+  private static final int PROOF_ROUNDS = 12;
+
+  private static final class Comparison {
+    final RequestId id;
+    final Map<Long, ResumeRules.Pair> answers = new TreeMap<>();
+    long rounds;
+    int roundsWithLeader;
+
+    Comparison(RequestId id) {
+      this.id = id;
+    }
+  }
+
+  private final HostContext context;
+  private final PeerDirectory peers;
+  private final GroupTable<?> groups;
+  private final Withdrawals withdrawals;
+  private final MemberId self;
+  private final RequestGate waiting = new RequestGate(MAX_WAITING, 16 << 20);
+  private final Map<Long, Comparison> open = new TreeMap<>();
+  private long sequence;
+
+  public LogComparisons(HostContext context, PeerDirectory peers, GroupTable<?> groups) {
+    this.context = context;
+    this.peers = peers;
+    this.groups = groups;
+    this.withdrawals = context.directory.withdrawals();
+    this.self = context.identity.member();
+    // Another copy of this directory may have had the same boot epoch, and its answers are stale.
+    this.sequence = context.identity.bootMark() >>> 2;
+  }
+
+  /** One round; to be called while the directory is waiting. */
+  public void run() {
+    if (context.state.closing || !withdrawals.mayResume()) {
+      return;
+    }
+    withdrawals.storeProgress();
+    for (long id : groups.ids()) {
+      PeerGroup group = groups.find(id);
+      if (group != null && !group.isOut() && context.directory.hasFinding(id)) {
+        advance(
+            group,
+            open.computeIfAbsent(
+                id,
+                any -> new Comparison(new RequestId(context.identity.bootEpoch(), ++sequence))));
+      }
+    }
+    open.keySet().removeIf(id -> groups.find(id) == null || !context.directory.hasFinding(id));
+    context.transport.flush();
+  }
+
+  private void advance(PeerGroup group, Comparison comparison) {
+    long id = group.id();
+    LogSummary own = LogSummary.of(context, group.status(), LogSummary.absent(self));
+    ResumeRules rules =
+        new ResumeRules(own, comparison.answers.values(), peers.addresses().keySet());
+    String contradiction = withdrawals.contradiction(id);
+    // Compaction would hide the contradiction, and the only copy of those writes would be replaced.
+    String objection =
+        contradiction != null && !rules.isSuperseded()
+            ? "it may hold their only copy; recover the group from the replica to keep"
+            : rules.objection();
+    if (objection == null && isDue(rules, comparison) && resume(group, rules.permit())) {
+      if (!rules.hasLeader()) {
+        LOG.warn(
+            "member {}: group {} resumes from entry {}, the furthest that its voters hold; a write that all of them have lost cannot be detected",
+            self,
+            id,
+            rules.permit().floor());
+      }
+      return;
+    }
+    for (long host : rules.hostsToAsk()) {
+      if (peers.supportsLevel(host, Withdrawals.FEATURE_LEVEL)) {
+        send(id, new MemberId(host, peers.reports().incarnation(host)), comparison.id, false, own);
+      }
+    }
+    // While the whole directory has a finding, LogProof reports for all groups.
+    if (!context.directory.hasFinding() && comparison.rounds++ % BLOCKED_AFTER == 0) {
+      String finding =
+          Objects.requireNonNullElse(contradiction, context.directory.state().finding());
+      boolean isBlocked = objection != null && (contradiction != null || comparison.rounds > 1);
+      report(
+          id,
+          isBlocked ? RepairStatus.Phase.BLOCKED : RepairStatus.Phase.REPAIRING,
+          finding
+              + "; this replica keeps its files and serves nothing: "
+              + (isBlocked ? objection : "it compares its log with its peers'"));
+    }
+  }
+
+  private boolean isDue(ResumeRules rules, Comparison comparison) {
+    if (!rules.hasLeader()) {
+      // A sole voter may have moved since. Only a group that is up to date knows all hosts to ask.
+      return !rules.isSoleVoter()
+          || groups.all().stream()
+              .anyMatch(
+                  each ->
+                      each.membership().members().size() > 1
+                          && !context.directory.hasFinding(each.id())
+                          && !withdrawals.isListed(each.id()));
+    }
+    return ++comparison.roundsWithLeader > PROOF_ROUNDS
+        && (!context.directory.hasFinding() || withdrawals.canContain());
+  }
+
+  private boolean resume(PeerGroup group, Withdrawals.Permit permit) {
+    boolean wasHostWide = context.directory.hasFinding();
+    if (!withdrawals.resume(group.id(), permit)) {
+      return false;
+    }
+    if (wasHostWide) {
+      peers.ownRun().reportLevel(peers.reports().ids());
+    }
+    group.post(group::touch);
+    return true;
+  }
+
+  private void report(long group, RepairStatus.Phase phase, String description) {
+    context.repairs.report(RepairStatus.of(group, RepairStatus.Kind.STATE, phase, description));
+  }
+
+  /** For the transport's threads. Does not wait. */
+  public void onMessage(long group, MemberQuery message) {
+    if (waiting.maybeEnter(message.payload().length)) {
+      context.fetches.add(
+          Task.of(
+              () -> {
+                waiting.leave(message.payload().length);
+                LogSummary peer = LogSummary.decode(message.route().from(), message.payload());
+                if (peer != null) {
+                  onSummary(group, message, peer);
+                }
+              }));
+    }
+  }
+
+  private void onSummary(long id, MemberQuery message, LogSummary peer) {
+    PeerGroup group = groups.find(id);
+    Comparison comparison = open.get(id);
+    if (message.isAnswer()) {
+      if (group != null && comparison != null && comparison.id.equals(message.request())) {
+        comparison.answers.put(
+            message.from(),
+            new ResumeRules.Pair(peer, LogSummary.of(context, group.status(), peer)));
+      }
+    } else if (peers.addresses().containsKey(message.from()) && withdrawals.mayResume()) {
+      if (group != null) {
+        send(
+            id, peer.host(), message.request(), true, LogSummary.of(context, group.status(), peer));
+      } else if (withdrawals.isEnabled() && !withdrawals.storedGroups().contains(id)) {
+        send(id, peer.host(), message.request(), true, LogSummary.absent(self));
+      }
+      context.transport.flush();
+    }
+  }
+
+  private void send(long group, MemberId to, RequestId id, boolean isAnswer, LogSummary log) {
+    context.transport.send(
+        group,
+        new MemberQuery(
+            new Route(self, to), id, isAnswer, PeerGate.COMPARISON_TOPIC, log.encode()));
+  }
+}
