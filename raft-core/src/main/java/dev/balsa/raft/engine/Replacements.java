@@ -15,6 +15,8 @@ import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.state.StateSink;
+import dev.balsa.raft.trace.TraceEvent;
+import dev.balsa.raft.trace.TraceSink;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -96,6 +98,10 @@ public final class Replacements {
 
   /** See {@link dev.balsa.raft.RawNode#resume}. */
   public void resume(long term) {
+    TraceSink trace = raft.trace();
+    if (trace != null) {
+      trace.on(new TraceEvent.Resumed(term));
+    }
     state = State.INTACT;
     raft.elections().becomeFollower(Math.max(term, raft.term()), 0);
   }

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
@@ -173,6 +174,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
           (id, replica) -> {
             Founding recorded = cluster.catalog().inventory(id).configuration().founding();
             if (replica.node().haltedEntry().isPresent()
+                || !withdrawalOf(replica).isEmpty()
                 || replica.node().status().membership().founding().supersedes(recorded)) {
               due.add(id);
             }
@@ -197,6 +199,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         && shard.phase() != Phase.CREATING
         && shard.servers().contains(cluster.self())
         && !cluster.isLost(id)
+        && withdrawalOf(replica).isEmpty()
         && !new ShardSteps(cluster, shard, replica).isOutdated()) {
       serving.put(id, replica);
     } else {
@@ -239,7 +242,24 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
             + (replica.node().haltedEntry().isPresent()
                 ? "; it is halted at an entry that it cannot apply, see that host's log"
                 : "; see that host's log, and restart it")
-        : "";
+        : withdrawalOf(replica);
+  }
+
+  /** Why a replica that has data cannot rejoin its group; empty if nothing blocks it. */
+  private String withdrawalOf(Replica<R, M> replica) {
+    Status status = replica.node().status();
+    if (status.leader() != 0 || status.last().index() == 0) {
+      return "";
+    }
+    return replica.node().repairs().stream()
+        .filter(
+            repair ->
+                repair.group() == status.group()
+                    && repair.kind() == RepairStatus.Kind.STATE
+                    && repair.phase() == RepairStatus.Phase.BLOCKED)
+        .map(RepairStatus::description)
+        .findFirst()
+        .orElse("");
   }
 
   /** See {@link Shards#localProblems}. For any thread. */
@@ -259,6 +279,8 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
                     .haltedEntry()
                     .map(entry -> "is halted at index " + entry.index())
                     .orElse("is " + state + "; see this host's log"));
+          } else if (!withdrawalOf(replica).isEmpty()) {
+            found.put(id, "is withdrawn: " + withdrawalOf(replica));
           }
         });
     return Collections.unmodifiableMap(found);

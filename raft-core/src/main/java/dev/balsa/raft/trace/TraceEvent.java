@@ -54,6 +54,11 @@ public sealed interface TraceEvent {
   /** Another term, vote, role or leader; 0 is nobody. */
   record RoleChanged(long term, long votedFor, RoleType role, long leader) implements TraceEvent {}
 
+  /**
+   * A withdrawn member takes part again, in this term at least. Its {@link RoleChanged} follows.
+   */
+  record Resumed(long term) implements TraceEvent {}
+
   /** Another configuration is in force: appended, brought by a snapshot, or taken back. */
   record Configured(Membership membership) implements TraceEvent {}
 

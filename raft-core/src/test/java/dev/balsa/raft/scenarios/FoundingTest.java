@@ -216,6 +216,9 @@ class FoundingTest {
   void aMemberThatResumesVotesOnlyFromItsNewTermOn() {
     TestNode node = empty();
     node.raw().withdraw();
+    var untraced = node.raw().copy();
+    untraced.resume(100);
+    assertThat(untraced.isAbstaining()).isFalse();
     node.raw().resume(100);
     node.receive(node.peer(2).asksForVote(99, id(4, 9)));
     node.receive(node.peer(2).asksForVote(101, id(4, 9)));

@@ -161,6 +161,9 @@ class ContainedFaultsTest {
     assertThat(hosts.failureOf(hosts.running.get(3L).find(9).orElseThrow().readLocally(() -> 0)))
         .isInstanceOf(RefusedException.class);
 
+    assertThat(hosts.on(3).localProblems()).containsOnlyKeys(9L);
+    assertThat(hosts.failureOf(hosts.on(3).replica(9))).hasMessageContaining("use one of hosts");
+
     // Host 4 answers, but cannot be elected yet. The others lack its write, and must not be either.
     hosts.network.intercept(
         (message, delivery) -> {

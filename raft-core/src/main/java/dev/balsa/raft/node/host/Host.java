@@ -74,8 +74,8 @@ public final class Host {
     LogComparisons comparisons = new LogComparisons(context, peers, groups);
     context.directory.onProofNeeded(
         () -> {
-          comparisons.run();
           proof.search();
+          comparisons.run();
         });
     gate.onComparison(comparisons::onMessage);
     gate.onLogCheck(checks::onMessage);

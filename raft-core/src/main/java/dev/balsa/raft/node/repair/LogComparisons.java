@@ -73,7 +73,7 @@ public final class LogComparisons {
 
   /** One round; to be called while the directory is waiting. */
   public void run() {
-    if (context.state.closing || !withdrawals.mayResume()) {
+    if (context.state.closing || context.state.hasFailed() || !withdrawals.mayResume()) {
       return;
     }
     withdrawals.storeProgress();

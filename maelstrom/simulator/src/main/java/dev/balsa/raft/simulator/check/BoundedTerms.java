@@ -20,19 +20,33 @@ public final class BoundedTerms implements Checker {
     private boolean isAsked;
   }
 
+  private static final long MAX_RESUME_GAP = 1_024;
+
   private final Verdict verdict;
   private final boolean preVote;
   private final PerMember<Support> support = new PerMember<>();
   private long highest;
+
+  /** How many terms resuming members have skipped. */
+  private long skipped;
 
   BoundedTerms(Verdict verdict, boolean preVote) {
     this.verdict = verdict;
     this.preVote = preVote;
   }
 
-  /** The highest term that anybody has been in. */
+  /**
+   * The highest term that anybody has been in, less those that were skipped without an election.
+   */
   public long highest() {
-    return highest;
+    return highest - skipped;
+  }
+
+  /** A withdrawn member passes the terms in which it may have voted. */
+  void onResumed(long term) {
+    long gap = Math.min(MAX_RESUME_GAP, Math.max(0, term - highest));
+    skipped += gap;
+    highest += gap;
   }
 
   @Override

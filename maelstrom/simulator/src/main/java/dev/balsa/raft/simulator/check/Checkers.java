@@ -174,6 +174,8 @@ public final class Checkers implements Checker {
       onReadEnded(member, before, now.state());
     } else if (event instanceof TraceEvent.Dropped now) {
       onDropped(member, now.violation().from());
+    } else if (event instanceof TraceEvent.Resumed now) {
+      terms.onResumed(now.term());
     } else if (event instanceof TraceEvent.Started) {
       onStarted(member);
     }

@@ -34,6 +34,8 @@ public final class MemberRepair {
     INTACT,
     /** Restored from a backup, which the member has not noticed yet. */
     OLDER_COPY,
+    /** An older copy that stays in use, and whose main group has not caught up yet. */
+    RESUMING,
     /** Emptied, which the member has not noticed yet. */
     EMPTIED,
     /** Known to be new, and not bound by a committed configuration yet. */
@@ -66,7 +68,10 @@ public final class MemberRepair {
 
   /** Whether the directory has all that the committed configuration relies on it for. */
   public boolean isIntact() {
-    if (stage != Stage.INTACT && stage != Stage.OLDER_COPY && isBoundBy(committed())) {
+    if (stage != Stage.INTACT
+        && stage != Stage.OLDER_COPY
+        && stage != Stage.RESUMING
+        && isBoundBy(committed())) {
       stage = Stage.INTACT;
     }
     return stage == Stage.INTACT;
@@ -151,6 +156,13 @@ public final class MemberRepair {
     if (status.kind() == RepairStatus.Kind.STATE && stage == Stage.EMPTIED) {
       stage = Stage.REPLACEMENT;
     }
+    if (status.kind() == RepairStatus.Kind.STATE && status.phase() == RepairStatus.Phase.REPAIRED) {
+      if (status.group() == RepairStatus.ALL_GROUPS) {
+        stage = Stage.RESUMING;
+      } else if (status.group() == Observed.GROUP && stage == Stage.RESUMING) {
+        stage = Stage.INTACT;
+      }
+    }
     isWithdrawn |=
         status.kind() == RepairStatus.Kind.STATE
             && status.group() == RepairStatus.ALL_GROUPS
@@ -176,7 +188,10 @@ public final class MemberRepair {
 
   /** The main group's core does this; the view is still that of before. */
   void onTrace(NodeView view, TraceEvent event) {
-    if (event instanceof TraceEvent.Received received) {
+    if (event instanceof TraceEvent.Resumed) {
+      stage = Stage.RESUMING;
+      isWithdrawn = false;
+    } else if (event instanceof TraceEvent.Received received) {
       Message message = received.message();
       boolean isAddressed = message.route().to().incarnation() == member.disk().incarnation();
       member

@@ -66,6 +66,13 @@ final class CopyChecker {
       onSent(replica, sent.message());
     } else if (event instanceof TraceEvent.Received received && isPromise(received.message())) {
       onPromiseReceived(replica.run, received.message());
+    } else if (event instanceof TraceEvent.Resumed) {
+      // From here on it answers for all copies, so nothing that it loses is excused.
+      TrackedVolume volume = replica.run.volume;
+      volume.promises.put(
+          replica.founding(),
+          counts.getOrDefault(new Seat(volume.member(), replica.founding()), 0L));
+      volume.runs.addAll(runs.keySet());
     } else if (event instanceof TraceEvent.Configured now && replica.view.isLeader()) {
       onConfigured(replica.view.membership(), now.membership());
     }

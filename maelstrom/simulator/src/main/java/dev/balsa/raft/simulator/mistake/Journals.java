@@ -135,7 +135,9 @@ final class Journals extends Program {
   @Override
   public void onRepair(RepairStatus status) {
     fleet.trace().note("repair", site.id(), status.phase() + " " + status);
-    if (status.kind() == RepairStatus.Kind.STATE && status.group() == RepairStatus.ALL_GROUPS) {
+    if (status.kind() == RepairStatus.Kind.STATE
+        && status.group() == RepairStatus.ALL_GROUPS
+        && status.phase() != RepairStatus.Phase.REPAIRED) {
       fleet.copies.onHarm(volume, "reports " + status);
       if (status.phase() == RepairStatus.Phase.BLOCKED) {
         fleet.marks().on(OperatorMark.NO_PROOF);

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.network;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.MalformedMessageException;
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageCodec;
 import dev.balsa.raft.message.StartNotice;
@@ -25,6 +26,9 @@ import java.util.TreeMap;
  * made and can break, handshakes, and snapshots on a way of their own.
  */
 public final class SimulatedTransport implements Transport {
+  /** The topic of the notice that an older copy has resumed. */
+  private static final int RESUMED_TOPIC = 41;
+
   private static final long SHORTEST_PAUSE = 20_000_000;
   private static final long LONGEST_PAUSE = 160_000_000;
 
@@ -208,6 +212,9 @@ public final class SimulatedTransport implements Transport {
           new Start(notice.bootEpoch(), notice.bootMark()),
           (seen, now) -> now.epoch > seen.epoch ? now : seen);
     }
+    if (envelope.message() instanceof MemberQuery notice && notice.topic() == RESUMED_TOPIC) {
+      met.remove(notice.route().from().incarnation());
+    }
     listener.onMessage(envelope.group(), envelope.message());
   }
 
@@ -319,6 +326,10 @@ public final class SimulatedTransport implements Transport {
       return false;
     }
     Start start = new Start(peer.bootEpoch(), peer.bootMark());
+    if (handshake.lineage().contains(~peer.bootMark())) {
+      // It has resumed; MemberRepair checks that it promised nothing before.
+      met.remove(peer.member().incarnation());
+    }
     Start seen = met.get(peer.member().incarnation());
     Member named = owner.membership().member(peer.member().id());
     if (seen == null || seen.epoch < start.epoch) {
