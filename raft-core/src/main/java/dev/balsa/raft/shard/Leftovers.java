@@ -84,6 +84,13 @@ final class Leftovers {
   @Nullable CompletableFuture<?> withdraw(long id) {
     logs.remove(id);
     announced.remove(id);
+    if (obsoleteBy(id) != null
+        && cluster.catalog().known(id).phase() == Phase.DELETED
+        && !host.isDeleted(id)
+        && !host.storedGroups().contains(id)) {
+      // The id gets its tombstone here too, and a database may have outlived its log.
+      return delete(id);
+    }
     return listed(id) == null
         ? reportCleaned(id)
         : cluster.report(new Change.Stored(id, cluster.self(), Optional.empty()));

@@ -214,6 +214,15 @@ class LeftoversTest {
   }
 
   @Test
+  void aShardThatCameAndWentWhileItsHostWasDownLeavesATombstone() {
+    hosts.begin().crash(4);
+    hosts.await(hosts.on(1).create(8, Set.of(1L, 2L, 4L)));
+    hosts.await(hosts.on(1).delete(8));
+    hosts.startAll();
+    assertThat(hosts.running.get(4L).deletedGroups()).containsExactly(8L);
+  }
+
+  @Test
   void deletingAShardKeepsAnotherFoundingWithItsId() {
     hosts.begin();
     var node =
