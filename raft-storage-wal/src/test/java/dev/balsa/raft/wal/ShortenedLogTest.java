@@ -49,8 +49,10 @@ class ShortenedLogTest {
     Wal wal = Wal.openOrFormat(config(disk), 77, 1, random);
     incarnation = wal.identity().member().incarnation();
     wal.bootstrap(1, SnapshotMetadata.bootstrap(Membership.bootstrap(members).withFeatureLevel(1)));
-    for (Membership second : secondGroup) { wal.bootstrap(2, SnapshotMetadata.bootstrap(second)); }
-Path segment = DIRECTORY.resolve("00000000000000000001.wal");
+    for (Membership second : secondGroup) {
+      wal.bootstrap(2, SnapshotMetadata.bootstrap(second));
+    }
+    Path segment = DIRECTORY.resolve("00000000000000000001.wal");
     byte[] before = disk.bytes(segment);
     Persist vote = new Persist(null, List.of(), new HardState(5, 1, 0), null, true);
     wal.write(List.of(new GroupWrite(1, vote)));
@@ -104,19 +106,23 @@ Path segment = DIRECTORY.resolve("00000000000000000001.wal");
   }
 
   @Test
-void besideASoleVoterOtherGroupsCanResumeAndThatIsStored() throws IOException {
-loseTheEnd(1, Membership.bootstrap(List.of(Member.of(1, ""), Member.of(2, ""))).withFeatureLevel(3));
-try (LogEngine wal = repairing(disk).open()) {
-assertThat(wal.directoryState().needsProof()).isTrue();
-wal.store(wal.directoryState().withdrawing(List.of(1L), "lost").onceOutdated());
-}
-try (LogEngine wal = repairing(disk).open()) {
-assertThat(wal.directoryState()).returns(null, DirectoryState::refusal).returns(true, DirectoryState::wasOutdated).returns("lost", DirectoryState::finding);
-assertThat(wal.directoryState().withdrawnGroups()).containsExactly(1L);
-}
-}
+  void besideASoleVoterOtherGroupsCanResumeAndThatIsStored() throws IOException {
+    loseTheEnd(
+        1, Membership.bootstrap(List.of(Member.of(1, ""), Member.of(2, ""))).withFeatureLevel(3));
+    try (LogEngine wal = repairing(disk).open()) {
+      assertThat(wal.directoryState().needsProof()).isTrue();
+      wal.store(wal.directoryState().withdrawing(List.of(1L), "lost").onceOutdated());
+    }
+    try (LogEngine wal = repairing(disk).open()) {
+      assertThat(wal.directoryState())
+          .returns(null, DirectoryState::refusal)
+          .returns(true, DirectoryState::wasOutdated)
+          .returns("lost", DirectoryState::finding);
+      assertThat(wal.directoryState().withdrawnGroups()).containsExactly(1L);
+    }
+  }
 
-@Test
+  @Test
   void aSoleVoterWithAShortenedLogStops() throws IOException {
     loseTheEnd(1);
     assertThatThrownBy(() -> repairing(disk).open())

@@ -230,6 +230,10 @@ final class OwnRefusals {
   }
 
   private @Nullable PeerRefusalException onOlderCopy(long peer, Start seen) {
+    if (context.directory.withdrawals().supersedesOtherStarts()) {
+      // It refused a handshake from before this run resumed.
+      return null;
+    }
     long epoch = context.identity.bootEpoch();
     // Compared with this directory's own start of that number. One that is not on record, as those
     // of an earlier release are not, proves nothing.
@@ -237,7 +241,7 @@ final class OwnRefusals {
         seen.epoch() < epoch
             ? new Start(seen.epoch(), bootMarks().getOrDefault(seen.epoch(), 0L))
             : new Start(epoch, context.identity.bootMark());
-    if (!own.isOutdatedBy(seen) || context.directory.withdrawals().supersedesOtherStarts()) {
+    if (!own.isOutdatedBy(seen)) {
       // The peer has missed some starts, or it refused a late handshake of an earlier run.
       synchronized (confirmed) {
         confirmed.put(peer, seen.mark());

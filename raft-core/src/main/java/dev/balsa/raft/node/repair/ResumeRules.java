@@ -125,13 +125,15 @@ final class ResumeRules {
     for (LogSummary each : leader == null ? all.values() : List.of(own)) {
       // Resuming would drop a write that is known to be committed, and reuse its index.
       if (each.needed() > furthest.last().id().index()) {
-        return "the %s of %s has the committed entry %s, but the voters' logs end at %s; restore newer logs, or %s"
+        return "the %s of %s has the committed entry %s, but the voters' logs end at %s; %s"
             .formatted(
                 each.needed() > each.commit() ? "database" : "log",
                 name(each),
                 each.needed(),
                 furthest.last().id().index(),
-                each.needed() > each.commit() ? "an older database" : "recover the group");
+                each.needed() > each.commit()
+                    ? "restore an older database, or move it away if the log can rebuild it"
+                    : "recover the group");
       }
     }
     return null;

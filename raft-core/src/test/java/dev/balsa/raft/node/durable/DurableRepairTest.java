@@ -167,9 +167,7 @@ class DurableRepairTest {
             .anyMatch(
                 repair ->
                     repair.group() == 1
-                        && repair
-                            .description()
-                            .contains("restore newer logs, or an older database"));
+                        && repair.description().contains("restore an older database"));
         assertThat(all.get(0).commandsIn("data")).isEqualTo(hosts.expected);
       } else {
         hosts.write(1);
