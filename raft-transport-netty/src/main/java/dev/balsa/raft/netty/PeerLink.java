@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.TransportMetrics.PeerMetrics;
@@ -148,7 +149,10 @@ final class PeerLink {
     Queued next = queue.poll();
     if (next != null) {
       queuedBytes.addAndGet(-next.bytes());
-      incarnation = next.message().route().to().incarnation();
+      // It names none, and while all groups sleep only the handshake warns an emptied founder.
+      if (!(next.message() instanceof HostHeartbeat)) {
+        incarnation = next.message().route().to().incarnation();
+      }
     }
     return next;
   }

@@ -10,6 +10,7 @@ import dev.balsa.raft.contract.MemorySnapshot;
 import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
+import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.Route;
@@ -198,6 +199,21 @@ class NettyTransportTest {
     peer.awaitEnd();
     assertThat(transport.metrics().refusedConnections()).isEqualTo(1);
     assertThat(listener.handshakes).isEmpty();
+  }
+
+  @Test
+  void aRedialNamesThePeersIncarnationAlsoAfterHostHeartbeats() throws Exception {
+    NettyTransport transport = start();
+    ServerSocket server = playPeer(transport);
+    RawPeer first = accept(server);
+    transport.send(1, heartbeat(ONE, TWO, 1));
+    transport.send(
+        0, new HostHeartbeat(new Route(ONE, new MemberId(2, 0)), 9, 1, 2, 12, List.of(), true));
+    transport.flush();
+    first.close();
+    try (RawPeer second = new RawPeer(server.accept())) {
+      assertThat(Wire.Hello.parseFrom(second.readFirstFrame()).getToIncarnation()).isEqualTo(20);
+    }
   }
 
   @Test
