@@ -469,12 +469,6 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     if (replica == null) {
       if (host.find(id).isPresent()) {
         leftovers.stored.remove(id); // The program runs this group itself.
-      } else if (shard != null
-          && shard.phase() == Phase.DELETED
-          && shard.confirmed().contains(cluster.self())
-          && !leftovers.stored.contains(id)
-          && !host.isDeleted(id)) {
-        return leftovers.delete(id); // A database may have outlived its log.
       }
       return leftovers.stored.contains(id)
           ? leftovers.next(id, startIndex)
