@@ -37,8 +37,13 @@ final class ExpiryTimer {
     }
   }
 
-  /** The clock's reading after an entry, the longest tick that counts, and the member's timer. */
-  record Reading(ExpiryTimer timer, long nowMillis, long maxTickMillis) {}
+  /** The clock's reading after an entry, the limits then, and the member's timer. */
+  record Reading(ExpiryTimer timer, long nowMillis, SessionLimits limits) {
+    /** The longest tick that counts. */
+    long maxTickMillis() {
+      return limits.tickMillis();
+    }
+  }
 
   static <R> void onApplied(RaftNode<Applied<R>> node, Applied<R> applied) {
     if (applied.clock != null) {

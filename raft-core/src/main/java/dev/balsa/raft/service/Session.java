@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.RejectedException.Reason;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +23,12 @@ public final class Session<C, R> {
   private final long id;
   private final NavigableSet<Long> inFlight = new TreeSet<>();
   private long lastSequence;
+
+  /** The group's limit at the latest result. It may have been raised since. */
+  private int maxUnacknowledged = Integer.MAX_VALUE;
+
+  /** Whether the group has rejected a command at a limit since this session was last idle. */
+  private boolean hasReachedLimit;
 
   Session(TypedClient<C, R> client, long id) {
     this.client = client;
@@ -46,6 +53,15 @@ public final class Session<C, R> {
     long sequence;
     long acknowledged;
     synchronized (this) {
+      // The group rejects a command only after replicating it. Under overload, those would take
+      // the links' whole capacity, and keep the session at its limit.
+      if (hasReachedLimit && lastSequence + 1 - inFlight.first() >= maxUnacknowledged) {
+        return CompletableFuture.failedFuture(
+            new RejectedException(
+                Reason.LIMIT_REACHED,
+                "session %s has reached maxUnacknowledged=%s; wait for earlier commands, or raise the limit"
+                    .formatted(id, maxUnacknowledged)));
+      }
       sequence = ++lastSequence;
       inFlight.add(sequence);
       acknowledged = inFlight.first() - 1;
@@ -54,7 +70,7 @@ public final class Session<C, R> {
     try {
       call = client.proposeInSession(id, sequence, acknowledged, command);
     } catch (RuntimeException | Error e) {
-      onEnded(sequence);
+      onEnded(sequence, null, e);
       throw e;
     }
     // A second future, so that the caller's next command already acknowledges this one.
@@ -62,7 +78,7 @@ public final class Session<C, R> {
     var unused =
         call.whenComplete(
             (applied, failure) -> {
-              onEnded(sequence);
+              onEnded(sequence, applied, failure);
               if (failure == null) {
                 result.complete(applied);
               } else {
@@ -72,8 +88,15 @@ public final class Session<C, R> {
     return result;
   }
 
-  private synchronized void onEnded(long sequence) {
+  private synchronized void onEnded(
+      long sequence, @Nullable Applied<R> applied, @Nullable Throwable failure) {
     inFlight.remove(sequence);
+    if (applied != null && applied.clock != null) {
+      maxUnacknowledged = applied.clock.limits().maxUnacknowledged;
+    }
+    boolean isAtLimit =
+        failure instanceof RejectedException e && e.reason() == Reason.LIMIT_REACHED;
+    hasReachedLimit = !inFlight.isEmpty() && (hasReachedLimit || isAtLimit);
   }
 
   /** As {@link TypedClient#closeSession}. Commands still in flight may be rejected. */

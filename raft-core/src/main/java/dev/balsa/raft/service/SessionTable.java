@@ -440,9 +440,7 @@ final class SessionTable<R> {
   }
 
   private ExpiryTimer.@Nullable Reading clock() {
-    return rows.isEmpty()
-        ? null
-        : new ExpiryTimer.Reading(timer, rows.nowMillis, rows.limits.tickMillis());
+    return rows.isEmpty() ? null : new ExpiryTimer.Reading(timer, rows.nowMillis, rows.limits);
   }
 
   private void putSession(long id, long acknowledged) {

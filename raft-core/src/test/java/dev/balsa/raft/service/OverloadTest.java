@@ -140,6 +140,24 @@ class OverloadTest {
   }
 
   @Test
+  void aSessionDoesNotFillTheLinksWithCommandsBeyondItsLimit() {
+    TypedClient<Long, Long> client = group.clientOf(group.leader());
+    group.await(client.changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(10 * CAPACITY)));
+    var calls = callsThrough("session");
+    offer(200, 30, calls);
+    assertThat(succeeded).isGreaterThan(200 * CAPACITY * 8 / 10);
+
+    var raised = client.changeLimits(SessionLimits.DEFAULT);
+    offer(20, CAPACITY, calls);
+    assertThat(raised).isCompleted();
+    otherFailures = 0;
+    offer(10, 30, calls);
+    offer(30, 0, calls);
+    assertThat(otherFailures).as("under the raised limit").isZero();
+    group.assertTotal(succeeded);
+  }
+
+  @Test
   void aSessionRetriesThroughALongStall() {
     var calls = callsThrough("session");
     capacity = 0;

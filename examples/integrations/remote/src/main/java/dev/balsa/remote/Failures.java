@@ -67,7 +67,9 @@ final class Failures {
     if (failure instanceof RemoteRefusedException e) {
       return refused(e.reason(), e.detail);
     } else if (failure instanceof RefusedException e) {
-      return refused(e.refusal().reason().name(), message);
+      return refused(e.refusal().reason().name(), message).toBuilder()
+          .setSustainedOverload(e.isSustainedOverload())
+          .build();
     } else if (failure instanceof RejectedException e) {
       // This rejection reports that the command has run.
       return e.reason() == RejectedException.Reason.RESULT_UNREADABLE

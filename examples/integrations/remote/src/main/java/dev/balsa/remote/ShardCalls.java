@@ -115,7 +115,7 @@ final class ShardCalls {
 
   private void onResponse(PendingCall call, String address, Response response) {
     call.isSent = false;
-    if (response.getFailure().getRetryable()) {
+    if (response.getFailure().getRetryable() && !response.getFailure().getSustainedOverload()) {
       route.onFailure(address, response.getFailure());
     }
     if (call.result.isDone()) {
@@ -156,11 +156,14 @@ final class ShardCalls {
     if (isInSession(call) && (isLost || failure.getReason().equals("DELETED"))) {
       forgetSession();
     }
+    // Retries would only move the queue here, until every command is sent just before its timeout.
+    boolean isShed =
+        failure.getSustainedOverload() && call.request.hasCommand() && !call.maybeApplied;
     // A new session would not recognize a command that the old one has applied.
     if (isLost && !call.maybeApplied) {
       call.request.clearSession();
       waiting.add(call);
-    } else if (failure.getRetryable()) {
+    } else if (failure.getRetryable() && !isShed) {
       lastFailure = failure;
       long pause = Math.min(MAX_PAUSE_MILLIS, 5L << Math.min(call.retries++, 10));
       Runnable retry = () -> send(call);

@@ -4,7 +4,10 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
@@ -17,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -265,6 +269,31 @@ class RemoteClientTest extends RemoteFixture {
                 .handle((sum, e) -> e == null || e.toString().contains("another cluster"))
                 .join());
     assertThat(other.machine.total).isZero();
+  }
+
+  @Test
+  void sustainedOverloadEndsACommandUnlessItMayHaveRun() throws Exception {
+    var host = single(server -> server);
+    host.server.close();
+    var failures = new ConcurrentLinkedQueue<Exception>();
+    var replica = CompletableFuture.completedFuture(new Shards.Replica<>(host.node, host.machine));
+    var calls =
+        new TypedCalls<Long, Long, String, Long, Total>(
+            TestCluster.PROTOCOL,
+            new LocalGroups(host.node, null, null),
+            shard ->
+                failures.isEmpty() ? replica : CompletableFuture.failedFuture(failures.remove()),
+            Total::answer);
+    closing(new RemoteServer.Builder(calls.groups(), calls).bind(host.address).start());
+    var client = client(host.address);
+    var shed = new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 1), true);
+
+    failures.add(shed); // meets the opening of the session
+    assertThat(client.propose(1L).get().result()).isEqualTo(1);
+    failures.add(shed);
+    assertRefused(client.propose(100L), "OVERLOADED");
+    failures.addAll(List.of(new OutcomeUnknownException("injected"), shed));
+    assertThat(client.propose(1L).get().result()).isEqualTo(2);
   }
 
   @Test

@@ -37,7 +37,7 @@ final class CommitBacklog {
   private static final double SHORT_WAIT = 0.1;
 
   /** {@code position} is the sequence number while forwarded, and then the last index. */
-  private record Batch(long position, long bytes, long sentAt, long committedBefore) {}
+  private record Batch(long term, long position, long bytes, long sentAt, long committedBefore) {}
 
   private final LongSupplier ticks;
   private final long timeout;
@@ -61,27 +61,34 @@ final class CommitBacklog {
     return bytes;
   }
 
-  void onAppended(long lastIndex, long size) {
-    appended.add(new Batch(lastIndex, size, ticks.getAsLong(), committedBytes));
+  void onAppended(long term, long lastIndex, long size) {
+    appended.add(new Batch(term, lastIndex, size, ticks.getAsLong(), committedBytes));
     bytes += size;
   }
 
   void onForwarded(long sequence, long size) {
-    forwarded.add(new Batch(sequence, size, ticks.getAsLong(), committedBytes));
+    forwarded.add(new Batch(0, sequence, size, ticks.getAsLong(), committedBytes));
     bytes += size;
   }
 
   /**
    * The leader appended a batch up to {@code lastIndex}; 0 if it did not. Earlier ones are lost.
    */
-  void onAnswered(long sequence, long lastIndex) {
+  void onAnswered(long sequence, long term, long lastIndex) {
     while (!forwarded.isEmpty() && forwarded.element().position <= sequence) {
       Batch batch = forwarded.remove();
       if (batch.position == sequence && lastIndex > 0) {
-        appended.add(new Batch(lastIndex, batch.bytes, batch.sentAt, batch.committedBefore));
+        appended.add(new Batch(term, lastIndex, batch.bytes, batch.sentAt, batch.committedBefore));
       } else {
         bytes -= batch.bytes;
       }
+    }
+  }
+
+  /** A leader that restarted and won again unnoticed may have lost batches of its earlier term. */
+  void onTermCommitted(long term) {
+    while (!appended.isEmpty() && appended.element().term < term) {
+      bytes -= appended.remove().bytes;
     }
   }
 

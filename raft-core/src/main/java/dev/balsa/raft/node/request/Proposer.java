@@ -125,7 +125,8 @@ public final class Proposer<R> {
       if (isSent) {
         onForwarded(batch);
       } else if (result.isAccepted()) {
-        backlog.onAppended(result.first().index() + batch.length - 1, bytesOf(batch));
+        backlog.onAppended(
+            result.first().term(), result.first().index() + batch.length - 1, bytesOf(batch));
         onAppended(result.first(), batch);
         context.metrics.proposalsAppended.add(batch.length);
         context.metrics.commandsPerProposal.record(batch.length);
@@ -284,7 +285,8 @@ public final class Proposer<R> {
     forwarded.remove(state.first().sequence());
     Refusal refusal = state.result().refusal();
     long lastIndex = refusal == null ? state.result().first().index() + state.count() - 1 : 0;
-    backlog.onAnswered(state.first().sequence(), lastIndex > applyingIndex ? lastIndex : 0);
+    long term = refusal == null ? state.result().first().term() : 0;
+    backlog.onAnswered(state.first().sequence(), term, lastIndex > applyingIndex ? lastIndex : 0);
     if (refusal == null) {
       EntryId first = state.result().first();
       if (first.index() > Long.MAX_VALUE - state.count()) {
@@ -308,6 +310,7 @@ public final class Proposer<R> {
   public Proposal<R>[] onCommitted(List<Entry> entries) {
     applyingIndex = entries.get(entries.size() - 1).index();
     backlog.onCommitted(applyingIndex);
+    backlog.onTermCommitted(entries.get(entries.size() - 1).term());
     // Commands are refused until a founding id has committed, and need not wait for a tick after
     // that.
     isHeld &= entries.get(0).type() != EntryType.CONFIGURATION;

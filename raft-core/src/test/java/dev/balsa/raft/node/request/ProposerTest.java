@@ -10,6 +10,7 @@ import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.MemberId;
@@ -53,7 +54,9 @@ class ProposerTest {
           this::trace);
   private final Endings<Integer> endings = new Endings<>(context, context.applies);
   private final Proposer<Integer> proposer =
-      new Proposer<>(context, new GroupCore(raw), endings, 0, () -> 0);
+      new Proposer<>(context, new GroupCore(raw), endings, 0, () -> this.ticks);
+
+  private long ticks;
 
   /** The core breaks when it forwards. */
   private boolean isBroken;
@@ -136,6 +139,21 @@ class ProposerTest {
     CompletableFuture<Integer> future = propose();
     answer(1, 1, refused(Refusal.Reason.TOO_MANY_UNCOMMITTED));
     assertThat(OutcomeTest.refusal(future)).isEqualTo(Refusal.Reason.TOO_MANY_UNCOMMITTED);
+  }
+
+  @Test
+  void commandsThatAReelectedLeaderHasLostAreNoBacklog() {
+    CompletableFuture<Integer> lost = propose(new int[8 << 10]);
+    assertThat(sent()).isEqualTo(1);
+    answer(1, 1, ProposeResult.accepted(new EntryId(3, 9)));
+    proposer.onCommitted(List.of(Entry.noOp(new EntryId(4, 5))));
+    ticks = 1000;
+
+    CompletableFuture<Integer> next = propose();
+    flush();
+    assertThat(OutcomeTest.refusal(lost)).isEqualTo(Refusal.Reason.LEADER_CHANGED);
+    assertThat(next).isNotDone();
+    assertThat(sent()).isEqualTo(1);
   }
 
   @Test
