@@ -95,12 +95,21 @@ public final class Pacer {
       out.onDropped();
     } else if (turns.isEmpty() && fitsWhole(message, now)) {
       sendWhole(message, now);
-    } else {
+    } else if (!isNeedlessProbe(message)) {
       enqueue(message);
       while (bytes > Math.max(maxBytes, message.bytes())) {
         dropFromLongest(now);
       }
     }
+  }
+
+  /** A leader probes for lost appends after each heartbeat, and so after each round of reads. */
+  private boolean isNeedlessProbe(Queued message) {
+    return isProbe(message) && queues.containsKey(message.group());
+  }
+
+  private static boolean isProbe(Queued message) {
+    return message.message() instanceof AppendEntries append && append.entries().isEmpty();
   }
 
   private void enqueue(Queued message) {
@@ -147,11 +156,11 @@ public final class Pacer {
    */
   private boolean followsGap(Queued message, long now) {
     Long since = gaps.get(message.group());
-    if (since == null || !(message.message() instanceof AppendEntries append)) {
+    if (since == null || !(message.message() instanceof AppendEntries)) {
       return false;
     }
     boolean mayResend = bytes <= maxBytes / 2 || now - since >= MAX_GAP_NANOS;
-    if (mayResend && append.entries().isEmpty() && !queues.containsKey(message.group())) {
+    if (mayResend && isProbe(message) && !queues.containsKey(message.group())) {
       gaps.remove(message.group());
       return false;
     }

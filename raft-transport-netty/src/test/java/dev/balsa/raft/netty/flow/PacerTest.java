@@ -203,6 +203,7 @@ class PacerTest implements Pacer.Output {
     List<Queued> longest = append(1, 30, MIB);
     List<Queued> other = append(2, 4, MIB);
     send(1, probe, 60);
+    send(2, probe, 60);
     assertThat(dropped).isEqualTo(3);
     run(3_000);
     append(1, 1, 100);
