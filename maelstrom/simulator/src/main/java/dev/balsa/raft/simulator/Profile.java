@@ -59,17 +59,7 @@ public record Profile(String name, String story, int members, Duration duration,
               "a sharded cluster is restored or forced, or loses volumes, a host or a clock",
               5,
               Duration.ofSeconds(10),
-              Faults.drills()),
-          new Profile(
-              "slow-links",
-              "a link is slow, a snapshot's sender falls silent, or the leader's apply hangs",
-              3,
-              Duration.ofSeconds(40),
-              Faults.oneOf(
-                  FaultKind.HUNG_LEADER,
-                  FaultKind.SILENT_SENDER,
-                  FaultKind.SLOW_CATCH_UP,
-                  FaultKind.OVERLOAD)));
+              Faults.drills()));
 
   private static final List<Profile> ALL =
       List.of(
@@ -495,7 +485,17 @@ public record Profile(String name, String story, int members, Duration duration,
               "a learner that is behind returns to a sleeping group",
               3,
               MINUTE,
-              Faults.all(FaultKind.RETURNING_LEARNER).focusedOn("sleep")));
+              Faults.all(FaultKind.RETURNING_LEARNER).focusedOn("sleep")),
+          new Profile(
+              "slow-links",
+              "a link is slow, a snapshot's sender falls silent, or the leader's apply hangs",
+              3,
+              Duration.ofSeconds(40),
+              Faults.oneOf(
+                  FaultKind.HUNG_LEADER,
+                  FaultKind.SILENT_SENDER,
+                  FaultKind.SLOW_CATCH_UP,
+                  FaultKind.OVERLOAD)));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

@@ -81,9 +81,13 @@ public final class Replies implements Checker {
         && !question.route().to().matches(vote.route().from());
   }
 
+  public boolean isLate(long ticks) {
+    return ticks > longestWaitTicks;
+  }
+
   /** A proposal or a read has ended, so many of the core's ticks after it was called. */
   public void onEnded(Observed member, long ticks) {
-    if (ticks > longestWaitTicks) {
+    if (isLate(ticks)) {
       verdict.violated(
           Property.OUTCOMES,
           member + " lets a client wait for " + ticks + " ticks; at most " + longestWaitTicks);

@@ -12,10 +12,12 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.RepairMark;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.LeaderCallbacks;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
@@ -48,6 +50,9 @@ final class MemberRun<R> extends Program {
 
   /** What clients wait for, and some of what they have got by now. */
   private final List<CompletableFuture<?>> waiting = new ArrayList<>();
+
+  /** The last tick at which the apply thread hung. */
+  private long hungUntil;
 
   MemberRun(HostProcess process, SimulatedMember<R> member, World<R> world, boolean isFounder) {
     super(process);
@@ -146,6 +151,9 @@ final class MemberRun<R> extends Program {
       world.shards().onTrace(watch.group(), member.id(), event);
       return;
     }
+    if (member.applyNanos() == Machine.HANGS) {
+      hungUntil = view.ticks();
+    }
     boolean isRoutine =
         event instanceof TraceEvent.Sent
             || event instanceof TraceEvent.Ticked
@@ -181,7 +189,13 @@ final class MemberRun<R> extends Program {
     long calledAt = view.ticks();
     answer.handle(
         (result, failure) -> {
-          world.checkers().replies().onEnded(observed, view.ticks() - calledAt);
+          long waited = view.ticks() - calledAt;
+          if (hungUntil > calledAt && world.checkers().replies().isLate(waited)) {
+            // Futures complete on the apply thread, so the limit counts from when it continues.
+            world.marks().on(Excuse.HUNG_FUTURES);
+            waited = view.ticks() - hungUntil;
+          }
+          world.checkers().replies().onEnded(observed, waited);
           return null;
         });
     waiting.add(answer);

@@ -21,6 +21,7 @@ public enum Excuse {
   HISTORY_REWRITTEN("a restore or a forced recovery dropped committed entries"),
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),
+  HUNG_FUTURES("requests outlasted their timeout on a member whose apply hung"),
   TIME_LAGS("the time lagged after a clock was set back"),
   SECOND_FOUNDING("founders that could not know of the group founded it again and took writes"),
   ENDS_AFTER_COPY("an undetectable older copy voted, and the operator made no further mistake"),

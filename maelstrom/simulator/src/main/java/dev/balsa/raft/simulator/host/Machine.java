@@ -215,7 +215,7 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
     applyNanos = nanos;
   }
 
-  final long applyNanos() {
+  public final long applyNanos() {
     return applyNanos;
   }
 

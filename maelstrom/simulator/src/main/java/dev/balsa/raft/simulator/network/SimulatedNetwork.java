@@ -309,6 +309,11 @@ public final class SimulatedNetwork {
     return wire.busyUntil - scheduler.now();
   }
 
+  /** Whether more waits for this link than its window holds. */
+  boolean hasQueue(long from, long to) {
+    return wire(from, to).busyUntil - scheduler.now() > WINDOW_NANOS;
+  }
+
   /** While a member is silent, a fetch from it does not notice that its link is cut. */
   public void setSilent(long id, boolean isSilent) {
     silent.set((int) id, isSilent);

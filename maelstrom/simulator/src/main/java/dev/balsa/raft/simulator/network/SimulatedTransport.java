@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.network;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.MalformedMessageException;
@@ -49,6 +50,9 @@ public final class SimulatedTransport implements Transport {
 
     private boolean toldUnreachable;
 
+    /** The group of the last append that it was sent. */
+    private long appendGroup;
+
     /** The last heartbeat that it was sent, or answer to one. */
     private Message beat;
 
@@ -75,6 +79,10 @@ public final class SimulatedTransport implements Transport {
   private final TreeMap<Long, Incoming> incoming = new TreeMap<>();
 
   private final Map<SnapshotStore.Source, SnapshotRequest> sending = new LinkedHashMap<>();
+
+  /** The latest fetch of each group. */
+  private final Map<Long, SnapshotTransfer> fetches = new TreeMap<>();
+
   private LogIdentity self;
   private Listener listener;
   private boolean closed;
@@ -154,6 +162,15 @@ public final class SimulatedTransport implements Transport {
       connect(to, peer);
       tellUnreachable(to, peer);
       return;
+    }
+    if (message instanceof AppendEntries append) {
+      if (append.entries().isEmpty()
+          && group == peer.appendGroup
+          && world.network().hasQueue(id(), to)) {
+        // The real transport omits it too.
+        return;
+      }
+      peer.appendGroup = group;
     }
     Frame frame = frame(group, message, to, peer);
     world.trace().note("send", id(), frame.digest(), message);
@@ -373,7 +390,17 @@ public final class SimulatedTransport implements Transport {
 
   /** {@code end} is negative for a snapshot. */
   private void beginFetch(SnapshotRequest request, long end, SnapshotReceiver receiver) {
-    new SnapshotTransfer(world, this, request, end, receiver).begin();
+    SnapshotTransfer fetch = new SnapshotTransfer(world, this, request, end, receiver);
+    fetches.put(request.group(), fetch);
+    fetch.begin();
+  }
+
+  @Override
+  public void abortFetch(long group) {
+    SnapshotTransfer fetch = fetches.remove(group);
+    if (fetch != null) {
+      fetch.abort();
+    }
   }
 
   /** Whether this member lets that one read the group's snapshots now. */

@@ -29,6 +29,7 @@ final class SnapshotTransfer {
   private SnapshotStore.Source source;
   private SnapshotStore.Sink sink;
   private long silentNanos;
+  private boolean isAborted;
 
   SnapshotTransfer(
       Surroundings world,
@@ -47,6 +48,11 @@ final class SnapshotTransfer {
     local.later(world.network().drawTransferDelay() * 2, () -> step(this::open));
   }
 
+  /** Fails at its next step, if there is one. */
+  void abort() {
+    isAborted = true;
+  }
+
   private interface Step {
     void run() throws IOException;
   }
@@ -54,6 +60,9 @@ final class SnapshotTransfer {
   /** A step that fails ends the fetch; a step in which this member crashes ends with it. */
   private void step(Step step) {
     try {
+      if (isAborted) {
+        throw new IOException("the fetch was aborted");
+      }
       step.run();
     } catch (IOException e) {
       if (local.owner().isRunning()) {

@@ -18,7 +18,7 @@ public final class LinkStories {
   private LinkStories() {}
 
   /** The leader's apply hangs. It serves nobody, so another member should lead. */
-  public static final class HungLeader extends Story {
+  public static final class HungLeader extends Loaded {
     public HungLeader(World<?> world, SeededRandom chance) {
       super(world, chance);
     }
@@ -31,6 +31,8 @@ public final class LinkStories {
       }
       leader.slowApply(Machine.HANGS);
       repairLater(() -> leader.slowApply(0));
+      // Only a command can hang in apply, and the clients may be sending none.
+      load(leader, 2, 20, () -> {});
       requireSuccessor(leader, SOMEDAY, next -> {});
       return true;
     }
@@ -110,8 +112,6 @@ public final class LinkStories {
    * The follower that the quorum needs catches up over a slow link. That should cost no election.
    */
   public static final class SlowCatchUp extends Loaded {
-    private static final int MAX_ELECTIONS = 2;
-
     public SlowCatchUp(World<?> world, SeededRandom chance) {
       super(world, chance);
     }
@@ -145,7 +145,7 @@ public final class LinkStories {
           "m" + follower.id() + " has not caught up over a slow link",
           () ->
               require(
-                  leader.view().term() - term <= MAX_ELECTIONS,
+                  leader.view().term() == term,
                   "catching up over a slow link cost "
                       + (leader.view().term() - term)
                       + " elections"));
@@ -165,25 +165,30 @@ public final class LinkStories {
         return false;
       }
       repairLater(NetworkFaults.throttle(world, leader, chance.between(12 << 10, 24 << 10), 0));
+      // Up to ten times the capacity. What is admitted before that shows takes seconds to drain.
+      load(leader, 24, 300, () -> measure(leader));
+      return true;
+    }
+
+    private void measure(SimulatedMember<?> leader) {
       Operations operations = world.checkers().operations();
       long acknowledgedBefore = operations.acknowledged();
       long unknownBefore = operations.unknown();
       load(
           leader,
           24,
-          250,
+          150,
           () -> {
             long acknowledged = operations.acknowledged() - acknowledgedBefore;
             long unknown = operations.unknown() - unknownBefore;
             require(
-                unknown <= acknowledged,
+                4 * unknown < acknowledged,
                 "under overload "
                     + unknown
                     + " commands end unknown, and only "
                     + acknowledged
                     + " succeed");
           });
-      return true;
     }
   }
 }
