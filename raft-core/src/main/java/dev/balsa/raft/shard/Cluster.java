@@ -184,7 +184,8 @@ record Cluster(
     if (isLost(id)) {
       return "none of hosts "
           + shard.replicas()
-          + " has its data; bring back a disk, reinstate an unexpected replica, or delete the shard";
+          + " has its data; bring back a disk, reinstate an unexpected replica, or delete the shard"
+          + (shard.problem().isEmpty() ? "" : "; " + shard.problem());
     }
     List<Long> down = unreachable(shard.hosts());
     if (!down.isEmpty()) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * has one. Its components cannot change.
  *
  * @param configuration the latest that the shard's leader has reported
- * @param empty the hosts whose replica has neither entries nor a leader
+ * @param empty the hosts whose replica has no entries or no state, and no leader to supply them
  * @param leftovers by host
  * @param steps the moves of a resize that have not begun
  */

@@ -74,7 +74,11 @@ record InventorySteps(Cluster cluster, Placement shard, Inventory inventory, Raf
     return cluster
         .host()
         .inspect(node.group(), leftover.copy().last().index())
-        .thenApply(log -> leftover.copy().compareWith(log.orElseThrow(), host))
+        .thenApply(
+            log ->
+                leftover
+                    .copy()
+                    .compareWith(log.orElseThrow(), host, shard.obsolete().containsKey(host)))
         .thenCompose(
             verdict ->
                 cluster.report(new Change.Decided(node.group(), host, leftover.report(), verdict)));

@@ -25,8 +25,11 @@ record Leftover(Copy copy, long report, Verdict verdict) {
           log.checksums());
     }
 
-    /** Compares it with the leader's log, whose checksums begin at this copy's last index. */
-    Verdict compareWith(StoredLog leader, long host) {
+    /**
+     * Compares it with the leader's log, whose checksums begin at this copy's last index. {@code
+     * hasJustLeft} is whether the catalog awaits its deletion after a move.
+     */
+    Verdict compareWith(StoredLog leader, long host, boolean hasJustLeft) {
       if (leader.membership().contains(host)) {
         return Verdict.MEMBER;
       } else if (last.index() == 0) {
@@ -43,7 +46,8 @@ record Leftover(Copy copy, long report, Verdict verdict) {
         return Verdict.DIVERGED;
       }
       // Without a vote it cannot have forked, and no commit has depended on it since it lost that.
-      return common > 0 || (!votes && !configuration.founding().isNone())
+      // But after a restore it may have followed another history, and be the last copy of that.
+      return common > 0 || (hasJustLeft && !votes && !configuration.founding().isNone())
           ? Verdict.CONTAINED
           : Verdict.COMPACTED;
     }

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.util.Collections;
@@ -174,6 +175,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
           (id, replica) -> {
             Founding recorded = cluster.catalog().inventory(id).configuration().founding();
             if (replica.node().haltedEntry().isPresent()
+                || replica.node().isRestoring()
                 || !withdrawalOf(replica).isEmpty()
                 || replica.node().status().membership().founding().supersedes(recorded)) {
               due.add(id);
@@ -441,6 +443,15 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
       return leftovers.withdraw(id);
     }
     if (replica == null) {
+      FailedStart failed = failedStarts.get(id);
+      if (isCurrent
+          && cluster.keepsInventory()
+          && shard.phase() != Phase.CREATING
+          && failed != null
+          && hasCause(failed.cause(), CorruptDataException.class)
+          && !cluster.catalog().inventory(id).empty().contains(cluster.self())) {
+        return cluster.report(new Change.SetEmpty(id, cluster.self(), true));
+      }
       // A stored replica need not wait for the catalog to have a quorum. But a replayed placement
       // must not start one that has moved away since.
       boolean isKnown =
@@ -507,12 +518,15 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   private void onStartFailed(long id, Throwable cause) {
     FailedStart last = failedStarts.get(id);
     long doubled = Math.max(MIN_RETRY_MILLIS, last == null ? 0 : 2 * last.pauseMillis());
-    boolean canPass =
-        Stream.iterate(cause, Objects::nonNull, Throwable::getCause)
-            .limit(MAX_CAUSES)
-            .anyMatch(TransientStorageException.class::isInstance);
+    boolean canPass = hasCause(cause, TransientStorageException.class);
     long pause = canPass ? Math.min(doubled, MAX_RETRY_MILLIS) : PATIENCE_MILLIS;
     failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause));
+  }
+
+  private static boolean hasCause(Throwable failure, Class<?> type) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(MAX_CAUSES)
+        .anyMatch(type::isInstance);
   }
 
   /** One bounded line of text, whatever the message holds. */

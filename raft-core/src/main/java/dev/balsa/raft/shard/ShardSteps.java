@@ -56,6 +56,7 @@ final class ShardSteps {
             && own().members().equals(shard.replicas())
             && own().founding().equals(recorded.founding())
             && !shard.lacksPromotion(node.status().membership())
+            && !node.isRestoring()
             && inventory.pending().isEmpty()
             && !inventory.empty().contains(cluster.self()));
   }
@@ -88,8 +89,7 @@ final class ShardSteps {
     boolean leads = node.readyTerm() != 0 && (shard.phase() == Phase.CREATING || !isOutdated());
     if (keepsInventory && shard.phase() != Phase.CREATING) {
       boolean isEmpty =
-          status.last().index() == 0
-              && status.leader() == 0
+          lacksData(status)
               && (shard.replicas().contains(cluster.self()) || shard.phase() == Phase.REMOVING);
       if (isEmpty != inventory.empty().contains(cluster.self())) {
         return cluster.report(new Change.SetEmpty(id, cluster.self(), isEmpty));
@@ -128,6 +128,14 @@ final class ShardSteps {
     return leads && hasWork && Cluster.isCommitted(status)
         ? whenConfirmed(status, this::nextChange)
         : null;
+  }
+
+  /** Whether it has no entries or no state, and no leader that could supply them. */
+  private boolean lacksData(Status status) {
+    long leader = status.leader();
+    // A replica that has lost only its state can still be elected.
+    return (status.last().index() == 0 || node.isRestoring())
+        && (leader == 0 || leader == cluster.self() || inventory.empty().contains(leader));
   }
 
   /** A host of the placement that an offline recovery has dropped, and that was added again. */

@@ -12,6 +12,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Leftover.Verdict;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
+import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -280,5 +281,56 @@ class LeftoversTest {
     hosts.await(hosts.on(1).discardReplica(SHARD, 1));
     hosts.assertPlaced(10, List.of(2L, 3L, 4L));
     assertThat(hosts.on(2).cluster.catalog().state().extension()).isEqualTo(Catalog.Extension.NONE);
+  }
+
+  @Test
+  void aRestoredLearnerIsKeptIfItsEntriesCannotBeCompared() {
+    beginOn(3L);
+    var unused = hosts.on(1).move(SHARD, 3, 4);
+    hosts.runUntil(
+        () ->
+            hosts
+                .running
+                .get(4L)
+                .find(SHARD)
+                .filter(
+                    node ->
+                        node.status().durableIndex() > 0 && node.status().membership().contains(4))
+                .isPresent());
+    hosts.crash(4);
+    hosts.backUp(4);
+    hosts.await(hosts.on(1).cancelMove(SHARD));
+    hosts.await(hosts.node(3).takeSnapshot());
+    hosts.startAll();
+    hosts.assertPlaced(10, List.of(3L));
+    hosts.restore();
+    hosts.startAll();
+    assertKept(4, "compacted");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aShardWithLogsButNoStateIsLostUntilOneReturns(int replicas) throws IOException {
+    List<Long> on = List.of(4L, 3L).subList(0, replicas);
+    beginOn(on.toArray(Long[]::new));
+    on.forEach(id -> hosts.await(hosts.node(id).takeSnapshot()));
+    hosts.run(2_000);
+    EntryId snapshot = hosts.node(4).status().last();
+    on.forEach(hosts::crash);
+    var source = hosts.disks.get(4L).snapshots().open(SHARD, snapshot);
+    on.forEach(
+        id -> assertThat(hosts.disks.get(id).snapshots().setAsideIntact(SHARD, snapshot)).isTrue());
+    hosts.startAll();
+    assertThat(hosts.await(hosts.on(1).info(SHARD)).phase()).isEqualTo(Phase.LOST);
+
+    try (source;
+        var sink = hosts.disks.get(4L).snapshots().create(SHARD, source.snapshot())) {
+      byte[] bytes = new byte[(int) source.size()];
+      sink.write(bytes, 0, source.read(0, bytes, 0, bytes.length));
+      sink.commit();
+    }
+    hosts.crash(4);
+    hosts.startAll();
+    hosts.assertPlaced(10, on.stream().sorted().toList());
   }
 }

@@ -327,7 +327,8 @@ final class MachineStart<R> {
           problem
               + ", and there is no other voter to fetch the state from; restore a newer database"
               + " (repair sets one aside as lost-* in the machine directory),"
-              + " or found a new cluster on this one with bootstrapFromState(...) and an empty log");
+              + " or found a new cluster on this one with bootstrapFromState(...) and an empty log",
+          new CorruptDataException(problem, null));
     }
     LOG.warn(
         "member {}: {}; it serves nothing until it has fetched the state from a member that has it",
