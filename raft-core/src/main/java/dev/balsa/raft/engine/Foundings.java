@@ -175,7 +175,10 @@ public final class Foundings {
   private boolean interceptsForRecovery(Message message) {
     Route route = message.route();
     Founding theirs = route.founding();
-    if (route.isFounded() && isFounded() && theirs.supersedes(isSuperseded() ? reported : own())) {
+    if (route.isFounded()
+        && isFounded()
+        && theirs.supersedes(own())
+        && Founding.generationOf(theirs.index()) > Founding.generationOf(successor().index())) {
       reported = theirs;
       raft.elections().becomeFollower(raft.term(), 0);
       return true;

@@ -7,6 +7,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -22,7 +24,12 @@ public record Founding(long id, long index) {
   public static final Founding NONE = new Founding(0, 0);
 
   /** The log indexes above these bits count a group's recoveries. */
-  private static final int GENERATION_SHIFT = 40;
+  private static final int GENERATION_SHIFT = 46;
+
+  /** The index of a recovered founding ends with the hashes of two foundings that it supersedes. */
+  private static final int NAME_BITS = 11;
+
+  private static final long NAME_MASK = (1L << NAME_BITS) - 1;
 
   /**
    * Checks that both numbers are set, or neither.
@@ -51,29 +58,59 @@ public record Founding(long id, long index) {
   }
 
   /**
-   * Whether this founding has replaced {@code other}, by one or more recoveries from a lost quorum.
-   * A recovery keeps the id, and continues the log in a later {@linkplain #generationOf
-   * generation}.
+   * Whether this founding has replaced {@code other} in a recovery from a lost quorum. A recovery
+   * keeps the id, and continues the log in a later {@linkplain #generationOf generation}. It
+   * supersedes the group's first founding, and the recovered ones that it {@linkplain #successor
+   * names}.
    */
   public boolean supersedes(Founding other) {
-    return id == other.id && generationOf(index) > generationOf(other.index);
+    // A later generation alone proves nothing: an abandoned branch may have been recovered more
+    // often.
+    return id == other.id
+        && generationOf(index) > generationOf(other.index)
+        && (generationOf(other.index) == 0
+            || other.name() == (index & NAME_MASK)
+            || other.name() == ((index >> NAME_BITS) & NAME_MASK));
   }
 
-  /** Which range of 2^40 log indexes this one is in. */
+  private long name() {
+    return hash(index, NAME_BITS);
+  }
+
+  private static long hash(long value, int bits) {
+    return (value * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - bits);
+  }
+
+  /** Which range of 2^46 log indexes this one is in. */
   public static long generationOf(long index) {
     return index >> GENERATION_SHIFT;
   }
 
   /**
-   * A founding that supersedes this one. It begins at least 2^39 entries after {@code
+   * A founding that supersedes this one. It begins at least 2^45 entries after {@code
    * highestIndex}, so that it repeats no index, and no session id, of a lost replica.
+   *
+   * <p>It names the first two recovered foundings among this one, {@code others}, and this one's
+   * predecessor.
    *
    * @param seed distinguishes two recoveries that do not know of each other
    */
-  public Founding successor(long highestIndex, long seed) {
+  public Founding successor(long highestIndex, long seed, Founding... others) {
     long generation =
         generationOf(Math.max(index, highestIndex) + (1L << (GENERATION_SHIFT - 1))) + 1;
-    long offset = (seed * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - GENERATION_SHIFT + 2);
+    long[] names =
+        LongStream.concat(
+                Stream.concat(Stream.of(this), Stream.of(others))
+                    .filter(each -> each.id == id && generationOf(each.index) > 0)
+                    .mapToLong(Founding::name),
+                generationOf(index) > 1 ? LongStream.of(index & NAME_MASK) : LongStream.empty())
+            .distinct()
+            .limit(2)
+            .toArray();
+    long offset = hash(seed, GENERATION_SHIFT - 2);
+    for (int i = 0; i < names.length; i++) {
+      offset = (offset & ~(NAME_MASK << (i * NAME_BITS))) | (names[i] << (i * NAME_BITS));
+    }
     return new Founding(id, (generation << GENERATION_SHIFT) + offset);
   }
 

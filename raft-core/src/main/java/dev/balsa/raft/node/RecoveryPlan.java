@@ -38,7 +38,7 @@ public record RecoveryPlan(
    * @param founding the founding of its log
    * @param last the last entry of its log
    * @param commit the highest index that it knows to be committed
-   * @param problem why it cannot be the source; empty if it can
+   * @param problem why it is not chosen as the source; empty if it can be
    */
   public record Replica(long host, Founding founding, EntryId last, long commit, String problem) {}
 

@@ -39,11 +39,14 @@ class RefoundingTest {
   void onlyALaterRecoveryOfTheSameGroupSupersedes() {
     Founding sibling = OURS.successor(2, 8);
     assertThat(NEXT.supersedes(OURS)).isTrue();
-    assertThat(NEXT.successor(0, 7).supersedes(sibling)).isTrue();
+    assertThat(NEXT.successor(0, 7).supersedes(sibling)).isFalse();
+    assertThat(List.of(OURS, NEXT, sibling))
+        .allMatch(NEXT.successor(0, 7, Founders.THEIRS, OURS, sibling)::supersedes);
+    assertThat(NEXT.successor(0, 7).successor(0, 9).supersedes(NEXT)).isTrue();
     assertThat(sibling).isNotEqualTo(NEXT).hasToString("a@" + sibling.index());
     assertThat(List.of(sibling, NEXT, Founders.THEIRS, Founding.NONE)).noneMatch(NEXT::supersedes);
-    long nearTheEnd = (1L << 40) - 1;
-    assertThat(OURS.successor(nearTheEnd, 0).index() - nearTheEnd).isGreaterThan(1L << 39);
+    long nearTheEnd = (1L << 46) - 1;
+    assertThat(OURS.successor(nearTheEnd, 0).index() - nearTheEnd).isGreaterThan(1L << 45);
   }
 
   @Test

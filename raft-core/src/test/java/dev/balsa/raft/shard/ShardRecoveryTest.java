@@ -7,6 +7,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.service.TypedClient;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -214,5 +215,64 @@ class ShardRecoveryTest {
     assertReady(9, 20, 4L);
     assertReady(10, 20, 2L, 3L, 4L);
     assertReady(8, 20, 2L, 4L);
+  }
+
+  /** Halts these replicas of shard 8 at one entry, and returns the first. */
+  private RaftNode<?> halt(long... on) {
+    var replicas =
+        Arrays.stream(on).mapToObj(host -> hosts.await(hosts.on(host).replica(8))).toList();
+    replicas.forEach(each -> each.machine().isBroken = true);
+    var unused = TypedClient.of(Leases.COMMANDS, replicas.get(0).node()).propose(new Leases.Add(1));
+    hosts.run(3_000);
+    replicas.forEach(each -> each.machine().isBroken = false);
+    return replicas.get(0).node();
+  }
+
+  @Test
+  void aHaltedSourceSkipsItsEntryWithoutAQuorum() {
+    create(8, 1L, 2L, 3L, 4L);
+    RaftNode<?> source = halt(1, 2, 3, 4);
+    long index = source.haltedEntry().orElseThrow().index();
+    crash(3, 4);
+    assertThat(hosts.failureOf(source.skipEntry(index, Set.of(3L, 4L))))
+        .hasMessageContaining("no quorum");
+    assertThat(hosts.failureOf(hosts.on(2).planRecovery(8, 0))).hasMessageContaining("halted");
+    RecoveryPlan plan = hosts.await(hosts.on(2).planRecovery(8, 1));
+    assertThat(hosts.failureOf(hosts.on(2).recover(plan))).hasMessageContaining("skip the entry");
+    hosts.await(source.skipEntry(index, Set.of()));
+    hosts.run(8_000);
+    assertReady(8, 20, 1L, 2L);
+  }
+
+  @Test
+  void aSkipThatTheSourceMissedDoesNotConcernTheNewFounding() {
+    create(8, 1L, 2L, 3L, 4L);
+    crash(1);
+    RaftNode<?> halted = halt(2, 3, 4);
+    hosts.await(halted.skipEntry(halted.haltedEntry().orElseThrow().index(), Set.of(1L)));
+    crash(3, 4);
+    start(1);
+    hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(8, 1))));
+    hosts.run(6_000);
+    assertReady(8, 20, 1L, 2L);
+  }
+
+  @Test
+  void reinstatingAReturnedMajorityUndoesTheRecovery() {
+    create(8, 1L, 3L, 4L);
+    crash(1);
+    add(3, 8, 5);
+    crash(3, 4);
+    start(1);
+    recover(2, 8);
+    start(3, 4);
+    crash(1);
+    hosts.await(hosts.on(2).reinstateReplica(8, 3));
+    hosts.run(8_000);
+    start(1);
+    assertReady(8, 25, 3L, 4L);
+    assertThat(hosts.await(hosts.on(2).unexpectedReplicas()))
+        .map(UnexpectedReplica::host)
+        .containsExactly(1L);
   }
 }

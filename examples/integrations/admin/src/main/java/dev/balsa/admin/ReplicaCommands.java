@@ -8,6 +8,7 @@ import dev.balsa.remote.proto.ReplicaCheck;
 import dev.balsa.remote.proto.SkipRequest;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -140,8 +141,9 @@ final class ReplicaCommands {
                       index > 0
                           && each.getValue().getHaltedIndex() == index
                           && !without.contains(each.getKey()))
+              // During a recovery only its source can skip, which has the highest term.
+              .max(Comparator.comparingLong(each -> each.getValue().getTerm()))
               .map(each -> calls.survey().host(each.getKey()))
-              .findFirst()
               .orElseThrow(
                   () ->
                       new AdminException(

@@ -196,6 +196,37 @@ public abstract class MachineContract<
     }
   }
 
+  @Test
+  void aRecoveredGroupKeepsRowsAndKeysAndReplacesTheOtherDatabases() throws Exception {
+    try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, cluster.node(3));
+      cluster.await(client.proposeOnce("kept", ALICE));
+      cluster.stop(3);
+      cluster.await(TypedClient.of(Visit.CODEC, cluster.node(1)).proposeOnce("lost", ALICE));
+      cluster.stop(2);
+      cluster.stop(1);
+      cluster.start(3, machine());
+      cluster.await(cluster.host(3).recover(cluster.await(cluster.host(3).planRecovery(1, 0))));
+      cluster.stop(3);
+      cluster.start(3, machine());
+      M returned = machine();
+      cluster.start(1, returned);
+      cluster.start(2, machine());
+      cluster.runUntil(
+          () ->
+              cluster.node(1).metrics().snapshotsInstalled.value() > 0
+                  && cluster.node(2).metrics().snapshotsInstalled.value() > 0);
+
+      client = TypedClient.of(Visit.CODEC, cluster.node(1));
+      cluster.await(client.proposeOnce("kept", ALICE));
+      assertThat(returned.visits("alice")).isEqualTo(1);
+      cluster.await(client.proposeOnce("lost", ALICE));
+      assertThat(returned.visits("alice")).isEqualTo(2);
+      assertThat(cluster.data(1).resolveSibling("kept-1")).isNotEmptyDirectory();
+      assertThat(cluster.await(cluster.node(3).checkState()).verdict()).isEqualTo(Verdict.EQUAL);
+    }
+  }
+
   private RaftNodeBuilder<Applied<Long>> member(long id, String address, M machine) {
     return RaftNode.<Applied<Long>>builder()
         .self(id)

@@ -67,6 +67,10 @@ public final class ManualCluster<R> implements AutoCloseable {
     logs.put(id, logs.get(id).reopen());
   }
 
+  public RaftHost host(long id) {
+    return hosts.get(id);
+  }
+
   public RaftNode<Applied<R>> node(long id) {
     return nodes.get(id);
   }

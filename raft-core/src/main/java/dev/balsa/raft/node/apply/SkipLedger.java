@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
@@ -93,6 +94,9 @@ final class SkipLedger {
   /** An entry that the group has skipped and the state at {@code applied} has not; or null. */
   @Nullable SkipId firstWronglyApplied(long applied, EntrySkipper skipper) {
     return byIndex.headMap(applied, true).values().stream()
+        // The source of a recovery may never have had the entry, or the decision.
+        .filter(
+            skip -> Founding.generationOf(skip.entry().index()) == Founding.generationOf(applied))
         .filter(skip -> skip.isDecided() && !skipper.hasSkipped(skip.entry()))
         .map(Skip::entry)
         .findFirst()

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.host;
 
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -12,6 +13,7 @@ import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -88,7 +90,9 @@ record RecoveryPlanner(
 
   private ReplicaReport source(long from) {
     return reports.values().stream()
-        .filter(each -> each.problem().isEmpty() && (from == 0 || each.host().id() == from))
+        .filter(
+            each ->
+                from == 0 ? each.problem().isEmpty() : each.host().id() == from && each.isUsable())
         .reduce((best, next) -> best.last().isAtLeast(next.last()) ? best : next)
         .orElseThrow(
             () ->
@@ -197,6 +201,14 @@ record RecoveryPlanner(
                 .toArray());
     long highest =
         reports.values().stream().mapToLong(ReplicaReport::highestIndex).max().orElseThrow();
+    // Only foundings that the operator has seen in the plan, those of running replicas first.
+    Founding[] ended =
+        Stream.concat(
+                Stream.of(plan.superseded()),
+                reports.values().stream()
+                    .sorted(Comparator.comparing(each -> !each.runs()))
+                    .map(ReplicaReport::founding))
+            .toArray(Founding[]::new);
     // With the lease settings, so that the first leader waits for the old founding's leases.
     return new Membership(
         EntryId.ZERO,
@@ -207,7 +219,7 @@ record RecoveryPlanner(
         IdSet.EMPTY,
         false,
         old.featureLevel(),
-        old.founding().successor(Math.max(highest, plan.superseded().index()), seed),
+        old.founding().successor(Math.max(highest, plan.superseded().index()), seed, ended),
         false,
         old.leaseReads());
   }

@@ -96,7 +96,7 @@ public final class RecoveryService {
   /** See {@code RaftHost.planRecovery}. */
   public CompletableFuture<RecoveryPlan> plan(long group, long source) {
     CompletableFuture<RecoveryPlan> result = new HostFuture<>(context.threads::isNeededToStop);
-    new Survey(group, allHosts(), REPORT, result, found -> result.complete(found.plan(source)))
+    new Survey(group, allHosts(group), REPORT, result, found -> result.complete(found.plan(source)))
         .poll();
     return result;
   }
@@ -120,7 +120,7 @@ public final class RecoveryService {
                   .encode(),
               result);
         };
-    new Survey(plan.group(), allHosts(), REPORT, result, begin).poll();
+    new Survey(plan.group(), allHosts(plan.group()), REPORT, result, begin).poll();
     return result;
   }
 
@@ -133,12 +133,16 @@ public final class RecoveryService {
     Consumer<RecoveryPlanner> next =
         found -> {
           ReplicaReport source = found.reports().get(plan.source());
-          if (source == null || !source.problem().isEmpty() || !hasBegun(plan, source)) {
+          if (source == null || !source.isUsable() || !hasBegun(plan, source)) {
             throw new OutcomeUnknownException(
                 "host %s has not confirmed the recovery of group %s; see its log, and repeat the call"
                     .formatted(plan.source(), plan.group()));
           } else if (source.commit() > source.founding().index()) {
             result.complete(source.founding());
+          } else if (source.isHalted()) {
+            throw new OutcomeUnknownException(
+                "the recovery of group %s has begun, and host %s is halted; it continues when you skip the entry on that host, or restart it with corrected code"
+                    .formatted(plan.group(), plan.source()));
           } else {
             follow(plan, REPORT, result);
           }
@@ -148,9 +152,14 @@ public final class RecoveryService {
     survey.poll();
   }
 
-  private Set<Long> allHosts() {
+  private Set<Long> allHosts(long group) {
     Set<Long> hosts = new TreeSet<>(peers.addresses().keySet());
     hosts.add(self.id());
+    // Just after a start there are no addresses yet, and the plan must still warn of these hosts.
+    GroupLoop<?> own = groups.find(group);
+    if (own != null) {
+      own.status().membership().members().forEach(member -> hosts.add(member.id()));
+    }
     return hosts;
   }
 
@@ -288,7 +297,7 @@ public final class RecoveryService {
     // elected a leader since.
     if (order != null
         && now.last().equals(order.last())
-        && now.problem().isEmpty()
+        && now.isUsable()
         && order.term() > now.term()
         && order.next().founding().supersedes(now.founding())
         && order.next().founding().index() - 1 > now.highestIndex()

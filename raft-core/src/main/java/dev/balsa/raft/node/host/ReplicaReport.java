@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param highestIndex the highest index that it has heard of, in any founding
  * @param leader 0 if it knows none
- * @param problem why it cannot be the source; empty if it can
+ * @param isHalted whether its only problem is a halt
+ * @param problem why it is not chosen as the source; empty if it can be
  */
 @NullMarked
 record ReplicaReport(
@@ -37,6 +38,7 @@ record ReplicaReport(
     long leader,
     boolean runs,
     boolean votes,
+    boolean isHalted,
     String problem) {
   static ReplicaReport ofRunning(GroupRecovery replica) {
     Status status = replica.status();
@@ -57,6 +59,7 @@ record ReplicaReport(
         && members.members().stream().noneMatch(each -> Addresses.isShared(each.context()))) {
       problem = "its log does not name it as a member";
     }
+    boolean isHalted = problem.isEmpty() && replica.isHalted();
     return new ReplicaReport(
         status.self(),
         members,
@@ -67,7 +70,8 @@ record ReplicaReport(
         status.leader(),
         true,
         replica.votes(),
-        problem);
+        isHalted,
+        isHalted ? "it is halted, and is the source only if you name it" : problem);
   }
 
   static ReplicaReport ofStored(MemberId host, @Nullable RecoveredLog log) {
@@ -87,7 +91,22 @@ record ReplicaReport(
       MemberId host, Membership members, EntryId last, HardState state, String problem) {
     long highest = Math.max(last.index(), members.founding().index());
     return new ReplicaReport(
-        host, members, last, state.term(), state.commit(), highest, 0, false, false, problem);
+        host,
+        members,
+        last,
+        state.term(),
+        state.commit(),
+        highest,
+        0,
+        false,
+        false,
+        false,
+        problem);
+  }
+
+  /** Whether the operator can name it as the source. */
+  boolean isUsable() {
+    return problem.isEmpty() || isHalted;
   }
 
   Founding founding() {
@@ -100,7 +119,7 @@ record ReplicaReport(
     ByteBuffer out = ByteBuffer.allocate(6 * Long.BYTES + 2 + text.length + configuration.length);
     LongStream.of(last.term(), last.index(), term, commit, highestIndex, leader)
         .forEach(out::putLong);
-    out.put((byte) ((runs ? 1 : 0) | (votes ? 2 : 0)));
+    out.put((byte) ((runs ? 1 : 0) | (votes ? 2 : 0) | (isHalted ? 4 : 0)));
     return out.put((byte) text.length).put(text).put(configuration).array();
   }
 
@@ -126,6 +145,7 @@ record ReplicaReport(
         leader,
         (flags & 1) != 0,
         (flags & 2) != 0,
+        (flags & 4) != 0,
         problem);
   }
 

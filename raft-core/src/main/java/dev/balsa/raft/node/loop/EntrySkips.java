@@ -277,8 +277,7 @@ public final class EntrySkips implements GroupPart {
     onApplyWorker(
         () -> {
           Suspension.Halt halt = suspension.halt();
-          boolean isFinal =
-              applier.isHalted() && halt != null && halt.entry().index() == entry.index();
+          boolean isFinal = isHaltedAt(entry);
           group.post(
               () -> {
                 if (isFinal && halt != null) {
@@ -376,6 +375,11 @@ public final class EntrySkips implements GroupPart {
       finish(current, refusal(current.entry.index(), "this replica is no longer halted there"));
       return;
     }
+    if (!current.isDecided
+        && core.isRefounding()
+        && status.hardState().commit() == status.last().index()) {
+      decideAlone(current);
+    }
     current.advance(status, group.ticks());
     String problem = current.problem();
     boolean isPast = !current.entry.equals(halted) && (halted != null || !suspension.isSuspended());
@@ -388,6 +392,31 @@ public final class EntrySkips implements GroupPart {
               ? new OutcomeUnknownException(problem)
               : refusal(current.entry.index(), problem));
     }
+  }
+
+  /**
+   * The source of a recovery cannot lead before it has applied its log. Once it has durably left
+   * its founding it needs no promise and no entry: every other member will copy its state.
+   */
+  private void decideAlone(SkipCall current) {
+    onApplyWorker(
+        () -> {
+          if (isHaltedAt(current.entry)) {
+            group.post(
+                () -> {
+                  if (current.equals(call)) {
+                    current.isDecided = true;
+                    onApplyWorker(() -> applier.onSkipDecided(current.entry));
+                  }
+                });
+          }
+        });
+  }
+
+  /** Whether this entry is finally to blame. For the apply worker. */
+  private boolean isHaltedAt(SkipId entry) {
+    Suspension.Halt halt = suspension.halt();
+    return applier.isHalted() && halt != null && halt.entry().index() == entry.index();
   }
 
   private RefusedException refusal(long index, String problem) {

@@ -86,13 +86,18 @@ public final class GroupRecovery implements GroupPart {
     } else if (core.firstCorruptIndex() != 0) {
       return "entry " + core.firstCorruptIndex() + " is corrupt";
     }
-    return hasState() ? "" : "its state machine is halted, or waits for a peer's state";
+    return hasState() ? "" : "its state machine is reopening, or waits for a peer's state";
+  }
+
+  /** Whether it has stopped at an entry that it cannot apply. */
+  public boolean isHalted() {
+    return group.health().suspension().halt() != null;
   }
 
   private boolean hasState() {
     return !core.isRestoring()
         && !group.health().stateFence().isRaised()
-        && !group.health().suspension().isSuspended();
+        && (isHalted() || !group.health().suspension().isSuspended());
   }
 
   /** Makes this replica the source of a new founding. */
@@ -156,7 +161,9 @@ public final class GroupRecovery implements GroupPart {
         SnapshotMetadata founding = new SnapshotMetadata(first, status.membership().at(first));
         copy(index, founding, false, () -> core.finishRefounding(founding));
       }
-    } else if (!problem().isEmpty() || hasSnapshotAt(status.hardState().commit(), status)) {
+    } else if (!problem().isEmpty()
+        || isHalted()
+        || hasSnapshotAt(status.hardState().commit(), status)) {
       if (snapshots.servable() == null) {
         onKept();
       } else {

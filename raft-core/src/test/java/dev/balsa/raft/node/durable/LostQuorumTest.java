@@ -258,4 +258,22 @@ class LostQuorumTest {
     cluster.await(cluster.peer(1).host.recover(plan));
     assertThat(cluster.nanos - before).isGreaterThan(leases.successorWaitNanos());
   }
+
+  @Test
+  void anAbandonedBranchDoesNotReplaceTheLiveOneHoweverOftenItWasRecovered() throws IOException {
+    start(5, false);
+    crash(3, 4, 5);
+    recover(1, 1);
+    cluster.tick(60);
+    crash(2);
+    recover(1, 1);
+    crash(1);
+    restart(3);
+    Founding live = recover(3, 0);
+    assertFollow(live, 3);
+    restart(1);
+    assertFollow(live, 3);
+    assertThat(cluster.peer(3).node.status().foundingConflict()).isNotEmpty();
+    assertFollow(recover(3, 3), 1, 3);
+  }
 }
