@@ -207,7 +207,11 @@ public final class Faults {
   static Faults shards() {
     return focused(
             Focus.NONE,
-            List.of(FaultKind.CRASH, FaultKind.LEADER_CRASH, FaultKind.CRASH_IN_APPLY),
+            List.of(
+                FaultKind.CRASH,
+                FaultKind.LEADER_CRASH,
+                FaultKind.CRASH_IN_APPLY,
+                FaultKind.AMBUSH),
             FaultKind.CRASH_AT_IO,
             FaultKind.CRASH_IN_MAINTENANCE,
             FaultKind.GRACEFUL_CLOSE,

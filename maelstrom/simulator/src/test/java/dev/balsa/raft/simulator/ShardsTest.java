@@ -35,7 +35,7 @@ class ShardsTest {
                     succeeded.add(call.group(1));
                   }
                 });
-    for (long seed = 1; seed <= 40 && !succeeded.containsAll(CALLS); seed++) {
+    for (long seed = 1; seed <= 160 && !succeeded.containsAll(CALLS); seed++) {
       if (SeededRandom.ofSeed(seed).fork("shards").oneIn(4)) {
         assertThat(simulation.run(seed).violation()).as("seed %d", seed).isNull();
       }

@@ -57,7 +57,7 @@ final class DurableShardMachine extends TypedDurableStateMachine<Long, Long> {
       int paddingBytes,
       BooleanSupplier mayCrash,
       Runnable onCheckpoint) {
-    super(Codec.LONG, Codec.LONG);
+    super(ShardMachine.COMMANDS, Codec.LONG);
     this.state = state;
     this.safety = safety;
     this.member = member;

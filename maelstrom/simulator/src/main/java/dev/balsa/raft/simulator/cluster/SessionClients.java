@@ -50,6 +50,7 @@ final class SessionClients {
   /** What was last used after this moment cannot have expired. */
   private long expiredUpTo;
 
+  private long keepsLimitsUntil;
   private boolean isChangingLimits;
   private boolean mayReachLimits;
   private boolean isTestingExpiry;
@@ -122,7 +123,7 @@ final class SessionClients {
   }
 
   private void maybeChangeLimits(ShardReplica at) {
-    if (isChangingLimits) {
+    if (isChangingLimits || now() < keepsLimitsUntil) {
       return;
     }
     long ttl = chance.oneIn(4) ? 16 * SECOND : SECOND << chance.below(2);
@@ -131,7 +132,28 @@ final class SessionClients {
       mayReachLimits = true;
       limits = limits.withMaxSessions(SESSIONS).withMaxUnacknowledged(2).withMaxBytes(2_000);
     }
-    changeLimits(at, limits, ttl, () -> {});
+    changeLimits(at, limits, ttl, ttl > 2 * SECOND ? this::lowerAfterLongTick : () -> {});
+  }
+
+  /**
+   * Lowers the time to live to one second while young keys look older than that, because a tick of
+   * two seconds has just passed. Each key is repeated before its second ends.
+   */
+  private void lowerAfterLongTick() {
+    // Ticks double from 1/8 s or more, so the first long one ends 3 to 4 s after the change.
+    long lowersIn = 4 * SECOND + chance.between(0, SECOND / 4);
+    keepsLimitsUntil = now() + lowersIn + SECOND;
+    for (long age = SECOND / 4; age < SECOND; age += SECOND / 4) {
+      later(
+          lowersIn - age,
+          at -> {
+            Key key = new Key();
+            key.call(at);
+            later(SECOND * 31 / 32, key::call);
+          });
+    }
+    SessionLimits limits = SessionLimits.DEFAULT.withTimeToLive(Duration.ofNanos(SECOND));
+    later(lowersIn, at -> changeLimits(at, limits, SECOND, () -> {}));
   }
 
   private void changeLimits(ShardReplica at, SessionLimits limits, long ttl, Runnable onChanged) {

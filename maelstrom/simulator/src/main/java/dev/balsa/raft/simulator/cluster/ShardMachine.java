@@ -15,12 +15,22 @@ import org.jspecify.annotations.NullMarked;
 /** A shard's state machine in memory. */
 @NullMarked
 final class ShardMachine extends TypedStateMachine<Long, Long, byte[]> {
+  /** Ignores padding, so that a scenario can propose a large entry. */
+  static final Codec<Long> COMMANDS =
+      Codec.of(
+          Codec.LONG::write,
+          in -> {
+            long command = Codec.LONG.read(in);
+            in.skipNBytes(in.available());
+            return command;
+          });
+
   private final ShardState state;
   private final int paddingBytes;
 
   /** Snapshots are padded, so that their transfer takes several steps. */
   ShardMachine(ShardState state, int paddingBytes) {
-    super(Codec.LONG, Codec.LONG, Codec.BYTES);
+    super(COMMANDS, Codec.LONG, Codec.BYTES);
     this.state = state;
     this.paddingBytes = paddingBytes;
   }

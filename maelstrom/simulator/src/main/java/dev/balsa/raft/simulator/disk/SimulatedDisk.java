@@ -84,6 +84,7 @@ public final class SimulatedDisk {
   private boolean lies;
 
   private boolean isSmall;
+  private boolean refusesOverwrites;
 
   /** Whether the member has got through its start, which records itself in the state file. */
   private boolean isStarted;
@@ -183,7 +184,14 @@ public final class SimulatedDisk {
     return files.usedBytes();
   }
 
+  /** Until {@link #freeRoom} the disk is full, also for writes over existing blocks. */
+  public void refuseOverwrites() {
+    limitRoom(0);
+    refusesOverwrites = true;
+  }
+
   public void freeRoom() {
+    refusesOverwrites = false;
     isSmall = false;
     files.limitCapacity(Long.MAX_VALUE);
   }
@@ -216,6 +224,9 @@ public final class SimulatedDisk {
       hasFailed = true;
       trace.note("error", member, operation.ordinal(), operation + " " + path);
       throw new IOException("Input/output error at " + operation + " " + path);
+    }
+    if (refusesOverwrites && operation == Operation.WRITE) {
+      throw new IOException("No space left on device");
     }
     if (onFullAtFinding != null && isStarted && storesState(operation, path)) {
       Runnable onFull = onFullAtFinding;

@@ -114,4 +114,11 @@ public final class DiskFaults {
     most.forEach(member -> member.disk().limitRoom(chance.logUniform(1, MAX_ROOM_LEFT)));
     return () -> most.forEach(member -> member.disk().freeRoom());
   }
+
+  /** A copy-on-write file system is full, so even a write to a preallocated segment fails. */
+  public static Runnable fullCopyOnWrite(Cluster<?> world, SeededRandom chance) {
+    SimulatedDisk disk = Victims.often(world, chance).disk();
+    disk.refuseOverwrites();
+    return disk::freeRoom;
+  }
 }

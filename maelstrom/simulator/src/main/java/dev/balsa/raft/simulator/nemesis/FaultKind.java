@@ -18,6 +18,8 @@ import dev.balsa.raft.simulator.sharded.Deployment;
 import dev.balsa.raft.simulator.sharded.Drill;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.story.AimedStories;
+import dev.balsa.raft.simulator.story.ElectionStories;
+import dev.balsa.raft.simulator.story.HeldBackWrite;
 import dev.balsa.raft.simulator.story.IdleConnections;
 import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories.FullMajority;
@@ -191,7 +193,7 @@ public enum FaultKind {
   CORRUPT_TRANSFERS(seldom(), briefly(), RepairFaults::corruptTransfers),
   FULL_AT_FINDING(often(), seconds(), RepairFaults::fullAtFinding),
 
-  // For the mixed and sharded profiles. The swarm keeps its kinds, so that its seeds stay the same.
+  // For the mixed and sharded profiles. The swarm has only the ambush.
   GRACEFUL_CLOSE(often(), moment(), MemberFaults::close),
   WRONG_WALL_CLOCK(
       seldom(), moment(), shards(ShardFaults::wrongWallClock).or(ClockFaults::wrongWallClock)),
@@ -223,6 +225,21 @@ public enum FaultKind {
       soon(),
       briefly(),
       service((world, chance) -> new AimedStories.OvertakenSnapshot(world, chance).begin())),
+  REMOVED_IN_NEWER_TERM(
+      soon(),
+      tenSeconds(),
+      service((world, chance) -> new ElectionStories.RemovedInNewerTerm(world, chance).begin())),
+  STALE_SUFFIX(
+      soon(),
+      seconds(),
+      service((world, chance) -> new ElectionStories.StaleSuffix(world, chance).begin())),
+  STALLED_TRANSFER(
+      soon(),
+      tenSeconds(),
+      service((world, chance) -> new ElectionStories.StalledTransfer(world, chance).begin())),
+  HELD_BACK_WRITE(
+      soon(), briefly(), service((world, chance) -> new HeldBackWrite(world, chance).begin())),
+  FULL_COPY_ON_WRITE(soon(), briefly(), DiskFaults::fullCopyOnWrite),
   HUNG_LEADER(
       soon(),
       halfMinute(),
@@ -340,7 +357,7 @@ public enum FaultKind {
 
   /** Whether it is for runs that have no other. */
   public boolean isToldAlone() {
-    return compareTo(LOST_LEADER) >= 0;
+    return compareTo(LOST_LEADER) >= 0 && this != AMBUSH;
   }
 
   /** Whether it is one of the faults that repair is for. */
@@ -412,6 +429,10 @@ public enum FaultKind {
     long averageGap = gap.draw(own);
     Stream.Builder<Strike> strikes = Stream.builder();
     long at = own.between(0, 2 * averageGap);
+    if (this == AMBUSH && own.oneIn(4)) {
+      // The founding and the first feature level commit within the first second.
+      at = 0;
+    }
     while (at < horizonNanos) {
       Strike strike = new Strike(this, at, length.draw(own), own.nextLong());
       strikes.add(strike);

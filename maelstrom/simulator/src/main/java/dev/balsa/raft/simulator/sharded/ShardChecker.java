@@ -132,6 +132,11 @@ final class ShardChecker<S, I, R> {
           Property.STATE_MACHINE_SAFETY,
           at,
           "another replica applied different entries after index " + previous);
+    } else if (at.version() != known.first().version()) {
+      violated(
+          Property.STATE_MACHINE_SAFETY,
+          at,
+          "the version is " + at.version() + ", unlike at " + known.first());
     } else if (at.isTimed() && known.first().isTimed() && at.millis() != known.first().millis()) {
       violated(
           Property.STATE_MACHINE_SAFETY,

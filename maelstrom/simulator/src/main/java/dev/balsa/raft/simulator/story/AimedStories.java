@@ -113,48 +113,39 @@ public final class AimedStories {
       if (leader == null || !world.options().preVote() || !world.options().checkQuorum()) {
         return false;
       }
-      IdSet learners = leader.view().membership().learners();
-      if (learners.isEmpty()) {
-        MembershipPlan plan = new MembershipPlan(leader.view().membership());
-        plan.demote(anyFollower(leader).id());
-        return carryOut(plan);
-      }
-      SimulatedMember<?> learner = world.member(learners.at(0));
       world.setQuiet(true);
       repairLater(() -> world.setQuiet(false));
+      IdSet learners = leader.view().membership().learners();
+      SimulatedMember<?> learner =
+          learners.isEmpty() ? anyFollower(leader) : world.member(learners.at(0));
+      if (learners.isEmpty()) {
+        MembershipPlan plan = new MembershipPlan(leader.view().membership());
+        plan.demote(learner.id());
+        carryOut(plan);
+      }
       // The group sleeps by then.
       after(timeouts(6), () -> cutOff(leader, learner));
       return true;
     }
 
     private void cutOff(SimulatedMember<?> leader, SimulatedMember<?> learner) {
-      Runnable unmute = NetworkFaults.mute(world, learner);
       // It still gets the hosts' heartbeats, and so has no reason to wake.
-      world
-          .network()
-          .filter(
-              (message, frame) -> message.to() != learner.id() || message instanceof HostHeartbeat);
-      Runnable mend =
-          () -> {
-            unmute.run();
-            world.network().filter(null);
-          };
-      repairLater(mend);
-      for (int i = 0; i < 4; i++) {
-        world.clients().get(0).callBesides(leader.id());
-      }
-      after(
-          timeouts(8),
-          () -> {
-            mend.run();
+      drop(message -> message.to() == learner.id() && !(message instanceof HostHeartbeat));
+      Runnable unmute = NetworkFaults.mute(world, learner);
+      repairLater(unmute);
+      write(leader);
+      after(timeouts(4), () -> reconnect(leader, learner, unmute));
+    }
 
-            long goal = leader.view().commit();
-            requireWithin(
-                10,
-                () -> learner.view().commit() >= goal,
-                "learner m" + learner.id() + " is back, and has not caught up",
-                () -> {});
-          });
+    private void reconnect(SimulatedMember<?> leader, SimulatedMember<?> learner, Runnable unmute) {
+      unmute.run();
+      world.network().filter(null);
+      long goal = leader.view().commit();
+      requireWithin(
+          2,
+          () -> learner.view().commit() >= goal,
+          "learner m" + learner.id() + " is back, and has not caught up",
+          () -> after(timeouts(6), () -> cutOff(leader, learner)));
     }
   }
 

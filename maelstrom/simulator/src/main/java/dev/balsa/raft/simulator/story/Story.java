@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.story;
 
+import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.cluster.Client;
 import dev.balsa.raft.simulator.cluster.MembershipPlan;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /** A fault of several steps, each some time after the one before; none once it has ended. */
@@ -66,6 +69,23 @@ abstract class Story {
                 step.run();
               }
             });
+  }
+
+  /** Loses these messages until the scenario ends, in place of those named before. */
+  final void drop(Predicate<Message> isLost) {
+    world.network().filter((message, frame) -> !isLost.test(message));
+    repairLater(() -> world.network().filter(null));
+  }
+
+  /** Proposes one command at this member. */
+  final void write(SimulatedMember<?> member) {
+    write(world, member.id());
+  }
+
+  private static <R> void write(World<R> world, long id) {
+    Client<R> client = world.clients().get(0);
+    SimulatedMember<R> member = world.member(id);
+    member.run(() -> client.propose(member, "aimed write", client.nextCommand(), succeeded -> {}));
   }
 
   /** So many election timeouts. Each member draws its own, from that to twice as long. */

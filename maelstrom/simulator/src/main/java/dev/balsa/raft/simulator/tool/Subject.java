@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -36,15 +37,30 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
     return user == null ? draws(Feature.SHARDS) : user.isSharded();
   }
 
-  private TallyService tallies() {
-    return new TallyService(draws(Feature.TIME), draws(Feature.DATABASES));
+  private TallyService tallies(int version) {
+    return new TallyService(draws(Feature.TIME), draws(Feature.DATABASES), version);
+  }
+
+  /** Version 2 is raised in each new shard. A drill would interrupt that. */
+  private int version() {
+    return Set.of("shards", "mixed").contains(profile.name()) ? 2 : 1;
+  }
+
+  /** A third of those seeds reach it by a rolling upgrade. */
+  private boolean upgrades() {
+    return version() > 1 && SeededRandom.ofSeed(seed).fork("upgrade").oneIn(3);
+  }
+
+  private ShardedSimulation<?> builtInSharded() {
+    return upgrades()
+        ? ShardedSimulation.of(tallies(2)).upgradeFrom(tallies(1))
+        : ShardedSimulation.of(tallies(version()));
   }
 
   /** Runs the seed with these faults; {@code lines} receives each event. */
   SeedResult run(Faults faults, @Nullable Consumer<String> lines) {
     if (isSharded()) {
-      ShardedSimulation<?> sharded =
-          user == null ? ShardedSimulation.of(tallies()) : user.sharded();
+      ShardedSimulation<?> sharded = user == null ? builtInSharded() : user.sharded();
       sharded.duration(shardedDuration()).faults(faults);
       return (lines == null ? sharded : sharded.trace(lines)).run(seed);
     }
@@ -68,12 +84,22 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
       String service = user == null ? Simulate.builtIn(profile, seed).source() : user.source();
       return "Simulation.of(" + service + ")\n            .members(" + profile.members() + ")";
     }
-    String service =
-        user == null
-            ? "new %s(%s, %s)"
-                .formatted(TallyService.class.getName(), tallies().isTimed(), tallies().isDurable())
-            : user.source();
-    return "ShardedSimulation.of(" + service + ")";
+    if (user == null && upgrades()) {
+      return "ShardedSimulation.of(%s).upgradeFrom(%s)"
+          .formatted(sourceOf(tallies(2)), sourceOf(tallies(1)));
+    }
+    return "ShardedSimulation.of("
+        + (user == null ? sourceOf(tallies(version())) : user.source())
+        + ")";
+  }
+
+  private static String sourceOf(TallyService service) {
+    return "new %s(%s, %s, %s)"
+        .formatted(
+            TallyService.class.getName(),
+            service.isTimed(),
+            service.isDurable(),
+            service.version());
   }
 
   /** Whether the settings of {@link Faults#exactly} cannot describe this seed. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.ShardedService;
 import java.time.Instant;
@@ -18,12 +19,18 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param isTimed whether it has the replicated time; without it no lease ends
  * @param isDurable whether it has a database
+ * @param version the application version that it supports; all behave alike
  */
 @NullMarked
-public record TallyService(boolean isTimed, boolean isDurable)
+public record TallyService(boolean isTimed, boolean isDurable, int version)
     implements ShardedService<Long, Long, TypedMachine<Long, Long>> {
+  /** With version 1. */
+  public TallyService(boolean isTimed, boolean isDurable) {
+    this(isTimed, isDurable, 1);
+  }
+
   /** A state machine's access to its state. */
-  private interface Holder {
+  private interface Holder extends Versioned {
     Tally tally();
 
     void set(Tally next);
@@ -49,10 +56,18 @@ public record TallyService(boolean isTimed, boolean isDurable)
   }
 
   private static class InMemory extends TypedStateMachine<Long, Long, byte[]> implements Holder {
+
+    private final int supportedVersion;
     private Tally tally = Tally.EMPTY;
 
-    InMemory() {
+    InMemory(int supportedVersion) {
       super(Codec.LONG, Codec.LONG, Codec.BYTES);
+      this.supportedVersion = supportedVersion;
+    }
+
+    @Override
+    public int supportedVersion() {
+      return supportedVersion;
     }
 
     @Override
@@ -84,8 +99,16 @@ public record TallyService(boolean isTimed, boolean isDurable)
   private static class Stored extends StoredMachine<Long> implements Holder {
     private static final String ROW = "tally";
 
-    Stored() {
+    private final int supportedVersion;
+
+    Stored(int supportedVersion) {
       super(Codec.LONG);
+      this.supportedVersion = supportedVersion;
+    }
+
+    @Override
+    public int supportedVersion() {
+      return supportedVersion;
     }
 
     @Override
@@ -104,9 +127,17 @@ public record TallyService(boolean isTimed, boolean isDurable)
     }
   }
 
-  private static final class TimedInMemory extends InMemory implements TimedHolder {}
+  private static final class TimedInMemory extends InMemory implements TimedHolder {
+    TimedInMemory(int supportedVersion) {
+      super(supportedVersion);
+    }
+  }
 
-  private static final class TimedStored extends Stored implements TimedHolder {}
+  private static final class TimedStored extends Stored implements TimedHolder {
+    TimedStored(int supportedVersion) {
+      super(supportedVersion);
+    }
+  }
 
   @Override
   public Codec<Long> commands() {
@@ -116,9 +147,9 @@ public record TallyService(boolean isTimed, boolean isDurable)
   @Override
   public TypedMachine<Long, Long> machine(long shard) {
     if (isDurable) {
-      return isTimed ? new TimedStored() : new Stored();
+      return isTimed ? new TimedStored(version) : new Stored(version);
     }
-    return isTimed ? new TimedInMemory() : new InMemory();
+    return isTimed ? new TimedInMemory(version) : new InMemory(version);
   }
 
   @Override

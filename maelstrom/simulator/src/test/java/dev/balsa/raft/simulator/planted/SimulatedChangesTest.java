@@ -105,7 +105,7 @@ class SimulatedChangesTest {
   void theExtendedRunLeavesOutWhatThePageListsAsNotFound() throws IOException {
     assertThat(select("findable"))
         .extracting(PlantedChange::id)
-        .contains("R-01", "sleep-01")
+        .contains("R-01", "R-49", "W16", "fence-03", "session-08", "sleep-01", "sleep-03")
         .doesNotContain("R-06");
   }
 

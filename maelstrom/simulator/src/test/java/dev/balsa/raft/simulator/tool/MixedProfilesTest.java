@@ -14,6 +14,7 @@ import dev.balsa.raft.simulator.host.Feature;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -119,11 +120,49 @@ class MixedProfilesTest {
   }
 
   @Test
+  void theAmbushRecognizesTheTransitionsOfAShardedCluster() {
+    List<String> missing =
+        new ArrayList<>(
+            List.of(
+                "configuration appended",
+                "configuration committed",
+                "catalog committed",
+                "version committed",
+                "started empty",
+                "snapshot offered",
+                "snapshot installed"));
+    for (long seed = 1; seed <= 20 && !missing.isEmpty(); seed++) {
+      SeedResult result =
+          ShardedSimulation.of(new TallyService(false, false, 2))
+              .upgradeFrom(new TallyService(false, false, 1))
+              .faults(Faults.exactly("ambush 0 10000000000 " + seed))
+              .duration(SHORT)
+              .trace(line -> missing.removeIf(kind -> line.contains(kind + " in group")))
+              .run(seed);
+      assertThat(result.violation()).as("seed %s", seed).isNull();
+    }
+    assertThat(missing).isEmpty();
+  }
+
+  @Test
   void theAimedScenariosTakeEffectAndPass() {
     for (String name :
-        List.of("forwarded-twice", "retried-reads", "returning-learner", "overtaken-snapshot")) {
+        List.of(
+            "forwarded-twice",
+            "retried-reads",
+            "returning-learner",
+            "removed-in-newer-term",
+            "stale-suffix",
+            "stalled-transfer",
+            "full-copy-on-write",
+            "held-back-write",
+            "overtaken-snapshot")) {
       assertThat(run(name, 2).faults()).containsKey(name);
     }
-    assertThat(run("transitions", 1).marks()).contains("a fault hits a transition");
+    assertThat(
+            LongStream.rangeClosed(1, 5)
+                .anyMatch(
+                    seed -> run("transitions", seed).marks().contains("a fault hits a transition")))
+        .isTrue();
   }
 }
