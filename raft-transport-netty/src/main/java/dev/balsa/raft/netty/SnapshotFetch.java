@@ -50,6 +50,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
   private long lastProgressNanos;
   private boolean replied;
   private boolean begun;
+  private boolean isPaced;
   private long size;
   private long position;
   private int chunks;
@@ -122,6 +123,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
             .setTerm(request.snapshot().term())
             .setIndex(request.snapshot().index())
             .setHearsSignsOfLife(true)
+            .setPacing(true)
             .setCheckpoint(checkpointEnd >= 0)
             .setCheckpointEnd(Math.max(0, checkpointEnd))
             .build()
@@ -183,6 +185,7 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
       throw new MalformedMessageException("a snapshot of " + reply.getSize() + " bytes");
     }
     size = reply.getSize();
+    isPaced = reply.getPacing();
     files.execute(() -> begin(reply.getSize(), reply.getDigest()));
   }
 
@@ -242,6 +245,8 @@ final class SnapshotFetch extends SimpleChannelInboundHandler<ByteBuf> implement
     files.execute(() -> write(bytes, last));
     if (last) {
       disconnect();
+    } else if (isPaced && channel.isWritable()) {
+      send(SnapshotFrames.SIGN_OF_LIFE);
     }
   }
 

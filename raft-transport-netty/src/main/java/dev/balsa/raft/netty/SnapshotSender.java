@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.netty.flow.SendWindow;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.support.LimitedLog;
 import dev.balsa.raft.netty.support.SerialExecutor;
@@ -49,6 +50,8 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   private enum Expected {
     REQUEST,
     START,
+    /** One for each chunk. The peer closes: unread echoes here would reset the connection. */
+    ECHOES,
     NOTHING
   }
 
@@ -68,6 +71,9 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
   private long lastProgressNanos;
   private long position;
   private int chunks;
+
+  /** Keeps the link's queue short for heartbeats; null if the peer runs an earlier release. */
+  private SendWindow window;
 
   /** Whether our own disk is at work: for so long the peer is not to blame. */
   private boolean reading;
@@ -136,6 +142,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       switch (expected) {
         case REQUEST -> request(Wire.SnapshotRequest.parseFrom(bytes));
         case START -> start(Wire.SnapshotStart.parseFrom(bytes).getOffset());
+        case ECHOES -> onEcho();
         case NOTHING -> throw new MalformedMessageException("a frame where none is due");
       }
     } catch (InvalidProtocolBufferException e) {
@@ -161,6 +168,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       return;
     }
     reading = true;
+    window = request.getPacing() ? new SendWindow() : null;
     isAwaited = request.getHearsSignsOfLife();
     files.execute(() -> open(request, id));
   }
@@ -215,7 +223,13 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       return;
     }
     expected = Expected.START;
-    send(Wire.SnapshotReply.newBuilder().setSize(size).setDigest(digest).build().toByteArray());
+    send(
+        Wire.SnapshotReply.newBuilder()
+            .setSize(size)
+            .setDigest(digest)
+            .setPacing(window != null)
+            .build()
+            .toByteArray());
   }
 
   /** Our disk has done its part, and it is the peer's turn. */
@@ -233,7 +247,13 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     onRead();
     // So that nothing more is read.
     position = size;
-    send(lastWord).addListener(ChannelFutureListener.CLOSE);
+    send(lastWord).addListener(sent -> closeUnlessPaced());
+  }
+
+  private void closeUnlessPaced() {
+    if (expected != Expected.ECHOES) {
+      channel.close();
+    }
   }
 
   private ChannelFuture send(byte[] message) {
@@ -247,8 +267,16 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
       throw new MalformedMessageException(
           "a snapshot of " + size + " bytes is asked for from " + offset + " on");
     }
-    expected = Expected.NOTHING;
+    expected = window == null ? Expected.NOTHING : Expected.ECHOES;
     position = offset;
+    readNext();
+  }
+
+  private void onEcho() throws MalformedMessageException {
+    if (window.isIdle()) {
+      throw new MalformedMessageException("an echo without a chunk");
+    }
+    window.onEcho(nanoTime());
     readNext();
   }
 
@@ -256,10 +284,17 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     if (reading || chunks == MAX_CHUNKS || position == size || !channel.isActive()) {
       return;
     }
+    long longest = wiring.options().snapshotChunkBytes;
+    if (window != null) {
+      if (window.available(nanoTime()) <= 0) {
+        return;
+      }
+      longest = Math.min(longest, window.pieceBytes());
+    }
     reading = true;
     chunks++;
     long from = position;
-    int length = (int) Math.min(wiring.options().snapshotChunkBytes, size - from);
+    int length = (int) Math.min(longest, size - from);
     position += length;
     files.execute(() -> read(from, length));
   }
@@ -292,6 +327,10 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     if (closeIfRemoved()) {
       return;
     }
+    if (window != null) {
+      window.onSent(bytes.length);
+      window.onMark(nanoTime());
+    }
     channel.write(
         channel
             .alloc()
@@ -314,7 +353,7 @@ final class SnapshotSender extends SimpleChannelInboundHandler<ByteBuf> {
     onProgress();
     wiring.counters().snapshotBytesSent.add(bytes);
     if (position == size && chunks == 0) {
-      channel.close();
+      closeUnlessPaced();
     } else {
       readNext();
     }

@@ -25,6 +25,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** For how long a sender waits for whom; the test turns its clock and its disk. */
 class SnapshotSenderTest {
@@ -161,6 +163,59 @@ class SnapshotSenderTest {
     assertThat(Wire.SnapshotReply.parseFrom(said()).getSize()).isEqualTo(SIZE);
     pass(TIMEOUT_SECONDS);
     assertThat(channel.outboundMessages()).as("it is the peer's turn").isEmpty();
+  }
+
+  private void startPaced(long offset) throws IOException {
+    hear(Wire.SnapshotRequest.newBuilder().setTerm(3).setPacing(true).build().toByteArray());
+    turnDisk();
+    assertThat(Wire.SnapshotReply.parseFrom(said()).getPacing()).isTrue();
+    startFrom(offset);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {625, 12_500})
+  void aPacedTransferUsesTheLinkAndKeepsItsQueueShort(int bytesPerMilli) throws IOException {
+    startPaced(0);
+    ArrayDeque<Double> echoes = new ArrayDeque<>();
+    double freeAt = 0;
+    long sent = 0;
+    for (int now = 0; now < 10_000; now++) {
+      for (; !echoes.isEmpty() && echoes.peek() <= now; echoes.remove()) {
+        hear(SnapshotFrames.SIGN_OF_LIFE);
+      }
+      while (!disk.isEmpty()) {
+        turnDisk();
+        said();
+        int length = said().length;
+        sent += length;
+        freeAt = Math.max(freeAt, now) + (double) length / bytesPerMilli;
+        assertThat(freeAt - now).as("the queue, in ms").isLessThan(350);
+        echoes.add(freeAt + 100);
+      }
+      clock.advance(1, TimeUnit.MILLISECONDS);
+    }
+    assertThat(sent).isGreaterThan(9_000L * bytesPerMilli);
+  }
+
+  @Test
+  void aPacedTransferStaysOpenForItsLastEchoes() throws IOException {
+    startPaced(SIZE - 1);
+    turnDisk();
+    assertThat(channel.isOpen()).isTrue();
+    pass(2 * TIMEOUT_SECONDS);
+    assertThat(channel.isOpen()).isFalse();
+  }
+
+  @Test
+  void aReleasedPeerNeedsToEchoNothing() throws IOException {
+    request();
+    turnDisk();
+    assertThat(Wire.SnapshotReply.parseFrom(said()).getPacing()).isFalse();
+    startFrom(SIZE - (1 << 20));
+    for (int chunk = 0; chunk < 4; chunk++) {
+      turnDisk();
+    }
+    assertThat(channel.isOpen()).isFalse();
   }
 
   @Test

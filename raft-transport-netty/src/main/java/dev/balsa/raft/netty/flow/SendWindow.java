@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> The connection's event loop. Times are in nanoseconds.
  */
 @NullMarked
-final class SendWindow {
+public final class SendWindow {
   /** A mark is due after so many bytes. */
   static final int MARK_BYTES = 16 << 10;
 
@@ -41,29 +41,34 @@ final class SendWindow {
   private long roundTrip;
 
   /** How many more bytes may be sent now; may be negative. */
-  long available(long now) {
+  public long available(long now) {
     if (isIdle() && isOutdated(now)) {
       limit = Math.min(limit, INITIAL_BYTES);
     }
     return limit - (sent - delivered);
   }
 
-  boolean isIdle() {
+  /** How much to send between two marks, for a sender that prefers long pieces. */
+  public long pieceBytes() {
+    return Math.max(MARK_BYTES, limit / 8);
+  }
+
+  public boolean isIdle() {
     return marks.isEmpty();
   }
 
   /** Counts sent bytes, and returns whether a mark is due. */
-  boolean onSent(int bytes) {
+  public boolean onSent(int bytes) {
     sent += bytes;
     return sent - marked >= MARK_BYTES;
   }
 
-  void onMark(long now) {
+  public void onMark(long now) {
     marked = sent;
     marks.add(new Mark(now, sent, sent - delivered));
   }
 
-  void onEcho(long now) {
+  public void onEcho(long now) {
     Mark mark = marks.poll();
     if (mark == null) {
       return;
