@@ -158,6 +158,22 @@ class OverloadTest {
   }
 
   @Test
+  void aSessionResolvesAnUnknownOutcomeDespiteOverload() {
+    TypedClient<Long, Long> follower = group.clientOf(group.follower());
+    Session<Long, Long> session = group.await(follower.openSession());
+    limitLinks();
+    var lost = session.propose(1L);
+    group.jump(Duration.ZERO);
+    links.clear();
+    offer(30, 0, () -> follower.propose(1L));
+    offer(40, 3 * CAPACITY, () -> follower.propose(1L));
+    offer(50, 0, () -> follower.propose(1L));
+
+    assertThat(refusals).anyMatch(RefusedException::isSustainedOverload);
+    assertThat(lost).isCompleted();
+  }
+
+  @Test
   void aSessionRetriesThroughALongStall() {
     var calls = callsThrough("session");
     capacity = 0;

@@ -28,7 +28,7 @@ public final class SendWindow {
   /** A short burst can pass a rate limiter at a speed that a long one does not get. */
   private static final double MAX_GROWTH = 4;
 
-  private record Mark(long sentAt, long position, long inFlight) {}
+  private record Mark(long sentAt, long position, long inFlight, long limit) {}
 
   private final ArrayDeque<Mark> marks = new ArrayDeque<>();
   private long sent;
@@ -65,7 +65,7 @@ public final class SendWindow {
 
   public void onMark(long now) {
     marked = sent;
-    marks.add(new Mark(now, sent, sent - delivered));
+    marks.add(new Mark(now, sent, sent - delivered, limit));
   }
 
   public void onEcho(long now) {
@@ -76,7 +76,9 @@ public final class SendWindow {
     delivered = mark.position;
     long elapsed = Math.max(1, now - mark.sentAt);
     // A longer route looks like a queue, and shrinks the window until it is measured here.
-    boolean hadNoQueue = mark.inFlight <= MIN_BYTES + MARK_BYTES;
+    // In a large window, even the first echo can wait for later bytes. Counting that as distance
+    // would enlarge the window again and again.
+    boolean hadNoQueue = mark.inFlight <= MIN_BYTES + MARK_BYTES && mark.limit <= INITIAL_BYTES;
     roundTrip = hadNoQueue ? elapsed : Math.min(roundTrip, elapsed);
 
     double growth = Math.min(MAX_GROWTH, (double) (roundTrip + QUEUE_NANOS) / elapsed);
