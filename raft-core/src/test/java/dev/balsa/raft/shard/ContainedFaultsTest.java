@@ -139,6 +139,40 @@ class ContainedFaultsTest {
   }
 
   @Test
+  void votersThatHaveAllMovedSinceTheirBackupsElectNoLeader() throws IOException {
+    hosts.begin();
+    create(9, 3L, 4L);
+    MemoryLogEngine three = hosts.disks.get(3L).copy();
+    MemoryLogEngine four = hosts.disks.get(4L).copy();
+    hosts.await(hosts.on(1).move(9, 3, 1));
+    hosts.await(hosts.on(1).move(9, 4, 2));
+    add(1, 9, 1);
+    mount(3, three);
+    mount(4, four);
+    restartWithFinding(3);
+    restartWithFinding(4);
+    for (int i = 0; i < 300; i++) {
+      hosts.run(50);
+      for (long host : List.of(3L, 4L)) {
+        assertThat(hosts.running.get(host).find(9).map(RaftNode::readyTerm).orElse(0L)).isZero();
+      }
+    }
+    assertThat(add(1, 9, 1)).isEqualTo(22);
+  }
+
+  @Test
+  void votersResumeAlthoughTheOtherHostsAndTheCatalogAreDown() throws IOException {
+    hosts.begin();
+    create(9, 3L, 4L);
+    hosts.crash(1);
+    hosts.crash(2);
+    restartWithFinding(3);
+    restartWithFinding(4);
+    hosts.run(15_000);
+    assertThat(add(3, 9, 1)).isEqualTo(21);
+  }
+
+  @Test
   void aGroupWaitsForItsLastVoterWhileTheOthersServe() throws IOException {
     hosts.begin();
     create(9, 2L, 3L, 4L);

@@ -41,11 +41,15 @@ public final class LogComparisons {
   /** For how many rounds a replica leaves the {@link LogProof} time to replace the whole log. */
   private static final int PROOF_ROUNDS = 12;
 
+  /** How long voters wait for the other hosts; the catalog has time to resume meanwhile. */
+  private static final int SEARCH_ROUNDS = 32;
+
   private static final class Comparison {
     final RequestId id;
     final Map<Long, ResumeRules.Pair> answers = new TreeMap<>();
     long rounds;
     int roundsWithLeader;
+    int roundsWithVoters;
 
     Comparison(RequestId id) {
       this.id = id;
@@ -133,17 +137,23 @@ public final class LogComparisons {
 
   private boolean isDue(ResumeRules rules, Comparison comparison) {
     if (!rules.hasLeader()) {
-      // A sole voter may have moved since. Only a group that is up to date knows all hosts to ask.
-      return !rules.isSoleVoter()
-          || groups.all().stream()
-              .anyMatch(
-                  each ->
-                      each.membership().members().size() > 1
-                          && !context.directory.hasFinding(each.id())
-                          && !withdrawals.isListed(each.id()));
+      // The group may have moved off all these voters since, and they would serve a second copy.
+      return (rules.haveAllHostsAnswered() && knowsAllHosts())
+          || (!rules.isSoleVoter()
+              && (rules.areAllHostsMembers() || ++comparison.roundsWithVoters > SEARCH_ROUNDS));
     }
     return ++comparison.roundsWithLeader > PROOF_ROUNDS
         && (!context.directory.hasFinding() || withdrawals.canContain());
+  }
+
+  /** Only a group that is up to date knows the hosts that were added since a backup. */
+  private boolean knowsAllHosts() {
+    return groups.all().stream()
+        .anyMatch(
+            each ->
+                each.membership().members().size() > 1
+                    && !context.directory.hasFinding(each.id())
+                    && !withdrawals.isListed(each.id()));
   }
 
   private boolean resume(PeerGroup group, Withdrawals.Permit permit) {

@@ -84,6 +84,14 @@ final class ResumeRules {
     return latest.members().isSoleVoter(own.host().id());
   }
 
+  boolean haveAllHostsAnswered() {
+    return all.keySet().containsAll(hosts);
+  }
+
+  boolean areAllHostsMembers() {
+    return hosts.stream().allMatch(latest.members()::contains);
+  }
+
   private static boolean isSettled(LogSummary log) {
     return log.members().id().index() <= log.commit();
   }
@@ -202,7 +210,10 @@ final class ResumeRules {
     Set<Long> ids = new TreeSet<>();
     Stream.of(own, latest)
         .forEach(log -> log.members().members().forEach(member -> ids.add(member.id())));
-    if (ids.isEmpty() || isSoleVoter() || !isSettled(latest)) {
+    if (ids.isEmpty()
+        || isSoleVoter()
+        || !isSettled(latest)
+        || (leader == null && missingAnswer() == null)) {
       ids.addAll(hosts);
     }
     ids.remove(own.host().id());
