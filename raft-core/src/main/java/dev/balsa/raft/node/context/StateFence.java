@@ -24,6 +24,7 @@ public final class StateFence {
 
   private volatile boolean isRaised;
   private volatile @Nullable Reason reason;
+  private volatile boolean isRecorded;
   private volatile long generation;
   private volatile Runnable onDiscarded = () -> {};
 
@@ -39,6 +40,15 @@ public final class StateFence {
   public boolean isCorrupt() {
     Reason now = reason;
     return now != null && now.isCorrupt();
+  }
+
+  /** Whether the state is discarded, and a restart would not know that yet. */
+  public boolean isDiscardUnrecorded() {
+    return reason != null && !isRecorded;
+  }
+
+  public void onDiscardRecorded() {
+    isRecorded = true;
   }
 
   /** How often the state has been replaced. A finding about an earlier state is obsolete. */
@@ -79,6 +89,7 @@ public final class StateFence {
   public synchronized void lower() {
     generation++;
     reason = null;
+    isRecorded = false;
     isRaised = false;
   }
 }

@@ -92,6 +92,7 @@ public final class DurableMachine {
 
   private Optional<Object> directoryKey = Optional.empty();
   private long directoryCheckedNanos;
+  private boolean hadData;
 
   /** A batch has begun and not ended. If it threw, the machine may hold a part of it. */
   private volatile boolean isInBatch;
@@ -229,7 +230,7 @@ public final class DurableMachine {
   private boolean checkDirectory() {
     directoryCheckedNanos = context.clock.nanoTime();
     try {
-      if (directoryKey.isPresent() && !directoryKey.equals(files.key())) {
+      if ((directoryKey.isPresent() && !directoryKey.equals(files.key())) || isDatabaseGone()) {
         health.fail(
             "its machine directory is gone",
             new IOException(
@@ -241,6 +242,14 @@ public final class DurableMachine {
       LOG.debug("group {}: cannot look up {}", health.id(), files, e);
     }
     return true;
+  }
+
+  /** Not by its key: a machine may replace this directory, and may have failed while it did. */
+  private boolean isDatabaseGone() throws IOException {
+    return hadData
+        && Files.notExists(files.data())
+        && !fence.isRaised()
+        && !installer.isUnfinished();
   }
 
   MachineDirectory files() {
@@ -474,6 +483,7 @@ public final class DurableMachine {
   }
 
   private void onReplaced(long index) {
+    hadData = Files.exists(files.data());
     isInBatch = false;
     given = index;
     stored = index;

@@ -60,6 +60,7 @@ final class Installer {
     StateFence.Reason reason = fence.reason();
     if (reason != null) {
       old.mark(reason);
+      fence.onDiscardRecorded();
     }
   }
 

@@ -73,6 +73,11 @@ final class Resumption {
 
   /** Asks a leader that addresses another directory of this member to bind this one again. */
   boolean intercept(Message message) {
+    // Were the log to pass a database of another history, a restart would use that database.
+    if (context.directory.databaseIndex(group.id()) > 0
+        && group.health().stateFence().isDiscardUnrecorded()) {
+      return true;
+    }
     MemberId addressed = message.route().to();
     if (addressed.matches(context.identity.member())
         || !(message instanceof Heartbeat || message instanceof AppendEntries)) {

@@ -178,6 +178,37 @@ class DurableRepairTest {
     }
   }
 
+  @Test
+  void theLogStaysBehindADatabaseThatIsAheadUntilItsDiscardIsDurable(@TempDir Path root)
+      throws IOException {
+    DurableCluster hosts = repairing(root);
+    List<Peer> all = List.of(hosts.peer(1), hosts.peer(2), hosts.peer(3));
+    List<MemoryLogEngine> backups = all.stream().map(peer -> peer.disk.copy()).toList();
+    hosts.write(5);
+    hosts.tick(2);
+    Peer ahead = all.get(0);
+    for (int i = 0; i < 2; i++) {
+      all.get(i).compact();
+    }
+    for (int i = 0; i < 2; i++) {
+      all.get(i).disk = backups.get(i);
+    }
+    all.forEach(Peer::crash);
+    for (Peer peer : all) {
+      peer.start();
+    }
+    ahead.held.add("snapshot");
+    long last = ahead.node.status().last().index();
+
+    hosts.tick(100);
+
+    assertThat(ahead.node.status().hardState().term()).as("resumed").isGreaterThan(1_024);
+    assertThat(ahead.node.status().last().index()).isEqualTo(last);
+    ahead.held.clear();
+    hosts.write(1);
+    all.forEach(hosts::awaitCaughtUp);
+  }
+
   private static DurableCluster repairing(Path directory) throws IOException {
     DurableCluster hosts = new DurableCluster(directory, 3);
     hosts.options = options -> options.repair(true);

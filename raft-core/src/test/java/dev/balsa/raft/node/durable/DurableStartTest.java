@@ -346,6 +346,18 @@ class DurableStartTest {
   }
 
   @Test
+  void theGroupStopsOnceTheDatabaseAloneIsGone() throws IOException {
+    cluster.start(FileTally::new).write(5);
+    Files.move(only.directory().resolve("data"), root.resolve("away"));
+
+    assertThatThrownBy(only::compact).isNotNull();
+
+    assertThat(only.machine.calls).doesNotContain("flush");
+    assertThatThrownBy(() -> only.node.terminated().getNow(null))
+        .hasMessageContaining("machine directory is gone");
+  }
+
+  @Test
   void anInterruptedReadIsNoCorruptionWhateverTheMachineCallsIt() {
     assertThat(
             Failures.corruption(
