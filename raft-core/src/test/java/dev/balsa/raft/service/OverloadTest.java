@@ -131,8 +131,8 @@ class OverloadTest {
     offer(1, 15 * capacity, calls);
     offer(30, CAPACITY, calls);
     capacity = 0;
-    offer(20, CAPACITY, calls);
-    capacity = 10 * CAPACITY;
+    offer(40, CAPACITY, calls);
+    capacity = 100 * CAPACITY;
     offer(10, CAPACITY, calls);
 
     assertThat(refusals).isEmpty();
@@ -173,22 +173,39 @@ class OverloadTest {
     assertThat(lost).isCompleted();
   }
 
+  @ParameterizedTest
+  @CsvSource({"leader,4", "follower,4", "leader,20"})
+  void clientsThatAwaitTheirResultsAreNotRefused(String way, int coldCapacity) {
+    var calls = callsThrough(way);
+    int clients = 200 + 25 * coldCapacity;
+    for (int sent = 0; now < 100; ) {
+      capacity = now < 20 ? coldCapacity : CAPACITY;
+      int idle = clients - (sent - succeeded - refusals.size());
+      offer(1, idle, calls);
+      sent += idle;
+    }
+
+    assertThat(refusals.size()).isZero();
+    assertThat(otherFailures).isZero();
+    assertThat(succeeded).isGreaterThan(70 * CAPACITY);
+  }
+
   @Test
   void aSessionRetriesThroughALongStall() {
     var calls = callsThrough("session");
     capacity = 0;
-    offer(40, 10, calls);
+    offer(49, 10, calls);
     capacity = 10 * CAPACITY;
     offer(30, 0, calls);
 
-    assertThat(succeeded).isEqualTo(400);
+    assertThat(succeeded).isEqualTo(490);
   }
 
   @Test
   void lostForwardsDoNotKeepAFollowerRefusing() {
     var calls = callsThrough("follower");
     capacity = 0;
-    offer(30, CAPACITY, calls);
+    offer(49, CAPACITY, calls);
     assertThat(refusals).isNotEmpty().noneMatch(RefusedException::isSustainedOverload);
 
     links.clear();

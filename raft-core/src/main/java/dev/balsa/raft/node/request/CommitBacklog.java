@@ -22,9 +22,12 @@ final class CommitBacklog {
   private static final long MIN_BYTES = 4 << 10;
 
   /** Overload begins when the oldest command has waited so long. */
-  private static final double MAX_AGE = 0.5;
+  private static final double MAX_AGE = 0.9;
 
-  /** It begins earlier if commits are steady, and a new command would wait so long. */
+  /** The same while the backlog grows although commands commit. */
+  private static final double MAX_AGE_GROWING = 0.5;
+
+  /** It begins earlier still if commits are steady, and a new command would wait so long. */
   private static final double MAX_WAIT = 0.7;
 
   /** The longest wait that is admitted during overload. */
@@ -47,7 +50,13 @@ final class CommitBacklog {
   private long committedBytes;
   private long shortestLatency = Long.MAX_VALUE;
   private long lastCommitAt;
+  private long lastPauseStart;
   private long lastPauseEnd;
+
+  /** The recent maximum of the backlog, and when it last rose. */
+  private long peakBytes;
+
+  private long grewAt;
 
   /** Outlasts an empty backlog: on a link that many groups share, each one empties often. */
   private long overloadedUntil;
@@ -63,12 +72,21 @@ final class CommitBacklog {
 
   void onAppended(long term, long lastIndex, long size) {
     appended.add(new Batch(term, lastIndex, size, ticks.getAsLong(), committedBytes));
-    bytes += size;
+    add(size);
   }
 
   void onForwarded(long sequence, long size) {
     forwarded.add(new Batch(0, sequence, size, ticks.getAsLong(), committedBytes));
+    add(size);
+  }
+
+  private void add(long size) {
+    peakBytes = Math.min(peakBytes, 2 * bytes);
     bytes += size;
+    if (bytes > peakBytes + peakBytes / 50) {
+      peakBytes = bytes;
+      grewAt = ticks.getAsLong();
+    }
   }
 
   /**
@@ -101,6 +119,7 @@ final class CommitBacklog {
       shortestLatency = Math.min(shortestLatency, now - batch.sentAt);
     }
     if (isPaused(now)) {
+      lastPauseStart = lastCommitAt;
       lastPauseEnd = now;
     }
     lastCommitAt = now;
@@ -131,10 +150,15 @@ final class CommitBacklog {
     if (age <= limit(SHORT_WAIT) || wait <= limit(TARGET_WAIT)) {
       return true;
     }
+    // Clients that await their results slow down by themselves, and a stall may end in time.
+    long stalled =
+        Math.max(now - lastCommitAt, lastPauseEnd - Math.max(lastPauseStart, oldest.sentAt));
+    boolean isOutrun = now - grewAt < age / 2 && stalled < age / 2;
     boolean isOverloaded =
         now < overloadedUntil
             || age > limit(MAX_AGE)
-            || (age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
+            || (isOutrun && age > limit(MAX_AGE_GROWING))
+            || (isOutrun && age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
     if (isOverloaded) {
       overloadedUntil = now + timeout;
     }
