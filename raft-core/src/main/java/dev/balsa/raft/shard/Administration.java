@@ -205,8 +205,33 @@ final class Administration {
                       task,
                       move,
                       operation ->
-                          awaitMove(task, id, operation, () -> endMove(task, move, operation))));
+                          task.await(
+                              id,
+                              () -> hasJoined(move, operation),
+                              () ->
+                                  awaitMove(
+                                      task, id, operation, () -> endMove(task, move, operation)))));
         });
+  }
+
+  /**
+   * Throws if only the operator can let it join: below feature level 3 nothing cancels that move.
+   */
+  private boolean hasJoined(Change.Move move, long operation) {
+    Placement shard = catalog.known(move.shard());
+    boolean isJoining = shard.operation() == operation && shard.phase() == Phase.JOINING;
+    if (isJoining
+        && !cluster.keepsInventory()
+        && shard.obsolete().containsKey(move.to())
+        && shard
+            .problem()
+            .equals(
+                LocalReplicas.problemPrefix(move.to()) + Leftovers.problem(Leftovers.NO_PROOF))) {
+      throw new OutcomeUnknownException(
+          "the move waits, because host %s keeps an earlier replica of shard %s; call discardReplica on that host, or cancelMove"
+              .formatted(move.to(), move.shard()));
+    }
+    return !isJoining;
   }
 
   private void endMove(Dispatcher.Task<ShardInfo> task, Change.Move move, long operation) {

@@ -27,8 +27,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class Leftovers {
   private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
-  private static final String NO_PROOF =
-      "below feature level 3 it cannot be compared with the shard's log";
+  static final String NO_PROOF = "below feature level 3 it cannot be compared with the shard's log";
 
   /**
    * The groups that were stored at the start or have run as a replica since, and are not deleted.

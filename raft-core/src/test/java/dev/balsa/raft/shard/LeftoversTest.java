@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.SleepingCluster;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Leftover.Verdict;
 import dev.balsa.raft.shard.ShardException.Reason;
@@ -39,6 +40,7 @@ class LeftoversTest {
     assertThat(hosts.await(hosts.on(2).info(SHARD)).problem()).contains("host " + host, reason);
     assertThat(hosts.running.get(host).storedGroups()).contains(SHARD);
     assertThat(hosts.running.get(host).find(SHARD)).isEmpty();
+    assertThat(SleepingCluster.gauge(hosts.running.get(host), "groups_stopped")).isOne();
   }
 
   /** The shard is on host 3 with 30, and host 4 has a fork with 1,010. */
@@ -332,5 +334,20 @@ class LeftoversTest {
     hosts.crash(4);
     hosts.startAll();
     hosts.assertPlaced(10, on.stream().sorted().toList());
+  }
+
+  @Test
+  void belowLevel3AMoveBackToAKeptReplicaSaysWhatItWaitsFor() {
+    hosts.featureLevel = 2;
+    hosts.begin().propose(1, new Leases.Add(10));
+    hosts.crash(1);
+    hosts.run(5_000);
+    hosts.await(hosts.on(2).move(SHARD, 1, 4));
+    hosts.run(5_000);
+    hosts.startAll();
+    assertThat(hosts.failureOf(hosts.on(2).move(SHARD, 4, 1)))
+        .hasMessageContaining("call discardReplica on that host");
+    hosts.await(hosts.on(1).discardReplica(SHARD, 1));
+    hosts.assertPlaced(10, List.of(1L, 2L, 3L));
   }
 }
