@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a sharded service on five simulated hosts with the real {@code Shards} and WAL. An operator
- * creates, moves and deletes shards and replaces a host, while clients send commands and faults are
- * injected. Each run follows from its seed: replay one with {@code -Dseed=N}.
+ * creates, moves, resizes and deletes shards and replaces a host, while clients send commands and
+ * faults are injected. Each run follows from its seed: replay one with {@code -Dseed=N}.
  *
  * <p><b>Threads.</b> For one thread; runs in the calling one.
  *

@@ -228,6 +228,9 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   }
 
   void note(String what, long host, String detail) {
+    if (verdict().violation() != null) {
+      return; // A drill's remaining steps run without effect.
+    }
     trace().note(what, host, detail);
     timeline.add(scheduler().now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
   }

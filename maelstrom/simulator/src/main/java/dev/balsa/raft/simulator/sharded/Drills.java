@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.OfflineRecovery;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -77,6 +79,7 @@ final class Drills {
    */
   void restoreSnapshots() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
+    operator.createAndUse(operator.anyHosts(random.between(1, 2)));
     Map<Long, Volume> logs = new TreeMap<>();
     Map<Long, FileImage> databases = new TreeMap<>();
     List<Runnable> snapshots = new ArrayList<>();
@@ -84,7 +87,9 @@ final class Drills {
       snapshots.add(() -> logs.put(host.id(), new Volume(host.disk().volume())));
       snapshots.add(() -> databases.put(host.id(), host.databases.image()));
     }
-    if (random.oneIn(3)) {
+    int earlier = (int) random.between(1, snapshots.size() - 1);
+    if (world.has(Feature.DATABASES) && random.oneIn(2)) {
+      earlier = random.oneIn(2) ? hosts.size() : earlier;
       // All logs first, as by one job for each kind of volume.
       List<Runnable> byHost = List.copyOf(snapshots);
       snapshots.sort(Comparator.comparingInt(snapshot -> byHost.indexOf(snapshot) % 2));
@@ -92,11 +97,19 @@ final class Drills {
     Map<Long, Long> indexes = new TreeMap<>();
     world.operator.live.forEach(
         id -> indexes.put(id, world.checker(id).lastEntryUpTo(Long.MAX_VALUE)));
-    int earlier = (int) random.between(1, snapshots.size() - 1);
+    Map<Long, Long> before = lastIndexes(Math::min);
     snapshots.subList(0, earlier).forEach(Runnable::run);
     changeSomething();
-    world.passMillis(random.between(500, 3_000));
+    world.passMillis(random.logUniform(50, 3_000));
     snapshots.subList(earlier, snapshots.size()).forEach(Runnable::run);
+    // The library's own entries count too: nothing shows that a lost one was only a session tick.
+    lastIndexes(Math::max)
+        .forEach(
+            (group, index) -> {
+              if (!index.equals(before.get(group))) {
+                touched.add(group);
+              }
+            });
 
     rewriteHistory();
     world.operator.live.forEach(id -> world.checker(id).onRestoredTo(indexes.getOrDefault(id, 0L)));
@@ -113,22 +126,22 @@ final class Drills {
     world.passMillis(3_000);
   }
 
+  /** By group: the end of the shortest or the longest durable log. */
+  private Map<Long, Long> lastIndexes(BiFunction<Long, Long, Long> choice) {
+    Map<Long, Long> indexes = new TreeMap<>();
+    for (Server<?> host : world.members()) {
+      host.nodes()
+          .forEach(node -> indexes.merge(node.group(), node.status().durableIndex(), choice));
+    }
+    return indexes;
+  }
+
   private void changeSomething() {
     long shard = Deployment.pick(world.operator.live, random);
     switch (random.below(3)) {
-      case 0 ->
-          touched.addAll(
-              List.of(
-                  Shards.CATALOG_GROUP,
-                  operator.createAndUse(operator.anyHosts(Deployment.REPLICAS))));
-      case 1 -> {
-        operator.info(shard).ifPresent(operator::moveAny);
-        touched.addAll(List.of(Shards.CATALOG_GROUP, shard));
-      }
-      default -> {
-        operator.use(shard);
-        touched.add(shard);
-      }
+      case 0 -> operator.createAndUse(operator.anyHosts(Deployment.REPLICAS));
+      case 1 -> operator.info(shard).ifPresent(operator::moveAny);
+      default -> operator.use(shard);
     }
   }
 

@@ -260,11 +260,25 @@ final class PlacementWorkload {
           }
         });
     if (random.oneIn(3)) {
-      String name = "cancel the move of " + shard;
-      admin.after(
-          random.logUniform(4, 500),
-          name,
-          () -> admin.once(name, shards -> shards.cancelMove(shard), failure -> {}));
+      boolean isAimed = random.oneIn(2);
+      cancelLater(shard, to, isAimed ? 1 : random.logUniform(4, 500), isAimed ? 200 : 0);
     }
+  }
+
+  /**
+   * Looks so many more times whether the target has been added, which a random delay seldom hits.
+   */
+  private void cancelLater(long shard, long to, long millis, int looks) {
+    String name = "cancel the move of " + shard;
+    admin.after(
+        millis,
+        name,
+        () -> {
+          if (looks > 0 && !world.placements.of(shard).contains(to)) {
+            cancelLater(shard, to, millis, looks - 1);
+          } else {
+            admin.once(name, shards -> shards.cancelMove(shard), failure -> {});
+          }
+        });
   }
 }

@@ -52,7 +52,7 @@ final class Remedies {
     Set<Long> withData = new TreeSet<>(shards.stream().filter(this::hasData).toList());
     withData.stream()
         .filter(touched::contains)
-        .forEach(shard -> recoverUntil(shard, () -> isListedAndServes(shard)));
+        .forEach(shard -> recoverUntil(shard, () -> servesEverywhere(shard)));
 
     operator.eventually(
         Property.RECOVERABILITY,
@@ -93,8 +93,22 @@ final class Remedies {
     return world.members().stream().anyMatch(host -> host.hasEntriesOf(shard));
   }
 
-  private boolean isListedAndServes(long shard) {
-    return operator.serves(shard) && operator.info(shard).isPresent();
+  private boolean servesEverywhere(long shard) {
+    return operator.serves(shard)
+        && operator
+            .info(shard)
+            .filter(info -> info.replicas().stream().allMatch(host -> isGoneOrReads(host, shard)))
+            .isPresent();
+  }
+
+  private boolean isGoneOrReads(long host, long shard) {
+    Server<?> server = world.member(host);
+    return server.hasStopped()
+        || operator.await(
+            () ->
+                operator.callOn(
+                        server, "read " + shard, shards -> shards.read(shard, machine -> true))
+                    == DrillOperator.Outcome.DONE);
   }
 
   private void recoverUntil(long group, BooleanSupplier works) {
@@ -127,10 +141,23 @@ final class Remedies {
 
   private void recover(long group) {
     world.groups().allowRecoveries();
+    // After a restore a group may have a leader that one replica contradicts. Either side will do.
+    long source = world.isRewritten ? anyRunningReplica(group) : 0;
     operator.count(
         ShardEvent.RECOVER,
         group,
-        shards -> shards.planRecovery(group, 0).thenCompose(plan -> confirm(shards, plan)));
+        shards -> shards.planRecovery(group, source).thenCompose(plan -> confirm(shards, plan)));
+  }
+
+  private long anyRunningReplica(long group) {
+    return operator.anyHosts(Deployment.HOSTS).stream()
+        .filter(
+            host ->
+                host.nodes().stream()
+                    .anyMatch(node -> node.group() == group && node.status().last().index() > 0))
+        .mapToLong(Server::id)
+        .findFirst()
+        .orElse(0);
   }
 
   /** The operator confirms only that hosts are stopped which are. */

@@ -227,7 +227,8 @@ final class ShardChecker<S, I, R> {
   }
 
   void onReply(ClientCall call, Position at, R result, boolean isWrite) {
-    if (at.index() < call.seenIndex) {
+    // A recovery during the call may have dropped what had been seen.
+    if (at.index() < lastEntryUpTo(call.seenIndex)) {
       violated(
           Property.LINEARIZABILITY,
           at,

@@ -140,7 +140,9 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
       world.deletions(watch.group()).forget(id());
     } else if (event instanceof TraceEvent.Configured now
         && Watch.beginsRecovery(now.membership())) {
-      world.checker(watch.group()).onRecoveredFrom(watch.view().commit());
+      world
+          .checker(watch.group())
+          .onRecoveredFrom(Math.max(watch.view().commit(), lastApplied(watch.group())));
       world.placements.allow(watch.group(), 1);
     }
   }

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.ShardedSimulation;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.nemesis.FaultKind;
+import dev.balsa.raft.simulator.sharded.Drill;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class DrillsTest {
+  private static final Profile DRILLS = Profile.named("shard-drills");
+
+  private static SeedResult run(FaultKind drill, long seed) {
+    SeedResult result =
+        ShardedSimulation.of(new TallyService(true, seed % 2 == 0))
+            .duration(Duration.ofSeconds(1))
+            .faults(DRILLS.faults().only(drill + " 100000000 0 " + seed))
+            .run(seed);
+    assertThat(result.violation()).as("%s, seed %s", drill, seed).isNull();
+    assertThat(result.faults()).containsEntry(drill.toString(), 1L);
+    return result;
+  }
+
+  @Test
+  void theClusterIsWholeAfterEachDrill() {
+    List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
+    assertThat(drills).hasSameSizeAs(Drill.values());
+    for (int i = 0; i < drills.size(); i++) {
+      assertThat(run(drills.get(i), i + 1L).marks()).contains("resize");
+    }
+  }
+
+  @Test
+  void aLostQuorumIsRecoveredWithAllCheckersOnAndReplays() {
+    SeedResult result = run(FaultKind.LOST_QUORUM, 2);
+    assertThat(result.marks())
+        .contains("recover")
+        .doesNotContain(Excuse.HISTORY_REWRITTEN.toString());
+    assertThat(run(FaultKind.LOST_QUORUM, 2).traceHash()).isEqualTo(result.traceHash());
+  }
+}
