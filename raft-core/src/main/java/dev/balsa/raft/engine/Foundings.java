@@ -152,6 +152,7 @@ public final class Foundings {
   /** See {@link dev.balsa.raft.RawNode#finishRefounding}. */
   public void finishRefounding(SnapshotMetadata first) {
     if (isRefounding() && first.index() == raft.membership().founding().index()) {
+      raft.requests().repair().onReset(first);
       raft.changes().reset(first);
       raft.elections().hasten();
     }

@@ -660,6 +660,14 @@ public final class RaftNode<R> implements AutoCloseable {
     return loop.health().isRestoring() || loop.health().stateFence().isRaised();
   }
 
+  /**
+   * Whether this replica keeps its files but neither votes nor serves, because its log may lack
+   * writes or contradicts its leader's. {@link #repairs} says why.
+   */
+  public boolean isWithdrawn() {
+    return context.directory.hasFinding(loop.id());
+  }
+
   /** Whether this member has found its database corrupt, and has not replaced it yet. */
   public boolean isCorrupt() {
     return loop.health().stateFence().isCorrupt();

@@ -37,7 +37,8 @@ public record RecoveryPlan(
    * @param host the host's id
    * @param founding the founding of its log
    * @param last the last entry of its log
-   * @param commit the highest index that it knows to be committed
+   * @param commit the highest index that it knows to be committed; above {@code last} if its
+   *     database is ahead of its log
    * @param problem why it is not chosen as the source; empty if it can be
    */
   public record Replica(long host, Founding founding, EntryId last, long commit, String problem) {}
@@ -68,11 +69,11 @@ public record RecoveryPlan(
   /** What may be lost, and what the operator must ensure; one line each. */
   public List<String> warnings() {
     Replica kept = sourceReplica();
-    long last = kept.last().index();
+    long last = Math.max(kept.last().index(), kept.commit());
     List<String> lines = new ArrayList<>();
     lines.add(
-        "writes that the log of host %s lacks are lost, even if they were acknowledged; it ends at index %s"
-            .formatted(source, last));
+        "writes that the %s of host %s lacks are lost, even if they were acknowledged; it ends at index %s"
+            .formatted(last > kept.last().index() ? "database" : "log", source, last));
     if (kept.commit() < last) {
       lines.add(
           "entries %s to %s take effect, although they may never have been acknowledged"
@@ -83,10 +84,10 @@ public record RecoveryPlan(
           !other.founding().isNone()
               && !other.founding().equals(kept.founding())
               && !kept.founding().supersedes(other.founding());
-      if (isSibling || !kept.last().isAtLeast(other.last())) {
+      if (isSibling || !kept.last().isAtLeast(other.last()) || other.commit() > last) {
         lines.add(
             "host %s has entries that the source lacks, up to index %s"
-                .formatted(other.host(), other.last().index()));
+                .formatted(other.host(), Math.max(other.last().index(), other.commit())));
       }
     }
     if (!unreachable.isEmpty()) {

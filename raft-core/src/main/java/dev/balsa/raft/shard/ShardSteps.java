@@ -133,8 +133,13 @@ final class ShardSteps {
   /** Whether it has no entries or no state, and no leader that could supply them. */
   private boolean lacksData(Status status) {
     long leader = status.leader();
+    // A withdrawn replica may have a database that is newer than its log, and recovery can use it.
+    boolean lacksState =
+        node.isRestoring()
+            && !node.isWithdrawn()
+            && status.membership().founding().index() <= status.last().index();
     // A replica that has lost only its state can still be elected.
-    return (status.last().index() == 0 || node.isRestoring())
+    return (status.last().index() == 0 || lacksState)
         && (leader == 0 || leader == cluster.self() || inventory.empty().contains(leader));
   }
 

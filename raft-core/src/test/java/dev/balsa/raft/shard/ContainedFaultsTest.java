@@ -228,6 +228,33 @@ class ContainedFaultsTest {
   }
 
   @ParameterizedTest
+  @ValueSource(longs = {2, 4})
+  void aContradictedShardIsRecoveredFromEitherSide(long source) {
+    hosts.begin();
+    create(9, 2L, 3L, 4L);
+    hosts.run(10_000);
+    Map<Long, MemoryLogEngine> backups = new TreeMap<>();
+    List.of(2L, 3L).forEach(id -> backups.put(id, hosts.disks.get(id).copy()));
+    add(4, 9, 5);
+    add(4, 9, 5);
+    add(4, 9, 0);
+    List.of(1L, 2L, 3L, 4L).forEach(hosts::crash);
+    backups.forEach((id, disk) -> hosts.disks.put(id, disk.reopen()));
+    Hosts.FIRST.forEach(hosts::start);
+    hosts.run(4_000);
+    hosts.start(4);
+    hosts.run(10_000);
+    assertThat(hosts.running.get(4L).repairs())
+        .singleElement()
+        .asString()
+        .contains("contradicts a committed entry", "recover the group");
+
+    hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(9, source))));
+    assertHealthy(4);
+    assertThat(add(4, 9, 1)).isEqualTo(source == 4 ? 31 : 21);
+  }
+
+  @ParameterizedTest
   @ValueSource(longs = {1, 4})
   void aContradictedCatalogReplicaStillStartsItsShardsUntilTheCatalogIsRecovered(long source) {
     hosts.begin();

@@ -28,6 +28,11 @@ public final class Addresses {
     return address.startsWith(SHARED);
   }
 
+  /** Whether this is the configuration of a shard, whose members have their hosts' addresses. */
+  public static boolean isShared(Membership members) {
+    return members.members().stream().anyMatch(each -> isShared(each.context()));
+  }
+
   /** An address is a user's text, and must not forge a line of the log. */
   public static String printable(String address) {
     return address.replaceAll("\\p{Cc}", "?");

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.sched.HostFuture;
@@ -222,9 +223,11 @@ public final class GroupHealth {
   }
 
   /** One side has lost acknowledged writes. To stay would serve a state that the group denies. */
-  public void failForContradiction(long leader, String detail) {
-    if (id == CATALOG_GROUP && context.directory.withdrawals().isEnabled()) {
-      // Its timers and its last state start and route this host's shards, which are intact.
+  public void failForContradiction(long leader, Membership members, String detail) {
+    if ((id == CATALOG_GROUP || Addresses.isShared(members))
+        && context.directory.withdrawals().isEnabled()) {
+      // Only a running replica can be the source of a recovery. The catalog's also starts and
+      // routes this host's shards, which are intact.
       context
           .directory
           .withdrawals()
@@ -232,7 +235,7 @@ public final class GroupHealth {
               id,
               "the leader contradicts a committed entry ("
                   + detail
-                  + "), so the catalog's voters have lost writes or were restored from a backup");
+                  + "), so its voters have lost writes or were restored from a backup");
       return;
     }
     fail(

@@ -131,9 +131,10 @@ public final class Withdrawals {
   }
 
   /**
-   * Withdraws a replica for this run, because its leader denies a committed entry. Does not wait.
+   * Withdraws a replica for this run, because its leader or its own log denies a committed entry.
+   * Does not wait.
    */
-  void onContradiction(long group, String description) {
+  public void onContradiction(long group, String description) {
     contradictions.putIfAbsent(group, description);
     loops.post(Broadcast.Receiver::onDirectoryChanged);
   }

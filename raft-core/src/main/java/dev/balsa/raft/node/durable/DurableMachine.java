@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.durable;
 
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
@@ -10,6 +11,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.Closeable;
 import java.io.IOException;
@@ -89,6 +91,7 @@ public final class DurableMachine {
 
   private volatile boolean isClosed;
   private long indexAheadOfOwnLog;
+  private boolean hasOpened;
 
   private Optional<Object> directoryKey = Optional.empty();
   private long directoryCheckedNanos;
@@ -286,6 +289,7 @@ public final class DurableMachine {
     FileTrees.create(files.data());
     try {
       long index = machine.open(binding);
+      hasOpened = true;
       requireWithinLog(index, lastIndex);
       binding.bind(index);
       directoryKey = files.key();
@@ -353,6 +357,50 @@ public final class DurableMachine {
    */
   public long indexAheadOfOwnLog() {
     return indexAheadOfOwnLog;
+  }
+
+  /**
+   * The same, while that database is open and has been neither discarded nor replaced. For any
+   * thread.
+   */
+  public long usableIndexAheadOfLog() {
+    return hasOpened && stored == 0 && !fence.isRaised() ? indexAheadOfOwnLog : 0;
+  }
+
+  /**
+   * Stores a checkpoint of this database as if a peer had sent it for that snapshot. For any
+   * thread; {@code done} gets null or the failure.
+   */
+  public void receiveOwn(SnapshotMetadata snapshot, Consumer<@Nullable Exception> done) {
+    checkpoint(
+        new CheckpointListener() {
+          @Override
+          public void onWritten(Path directory) {
+            try {
+              verify(directory);
+              FileTrees.sync(directory);
+              // An earlier attempt may have left one, which no log names yet.
+              files.deleteReceivedUpTo(snapshot.index());
+              FileTrees.rename(directory, files.of(Stage.READY, snapshot.index()));
+              try (SnapshotStore.Sink sink =
+                  context.storage.snapshots().create(health.id(), snapshot)) {
+                byte[] marker = new Marker(snapshot.index()).bytes();
+                sink.write(marker, 0, marker.length);
+                sink.commit();
+              }
+            } catch (IOException | RuntimeException e) {
+              discard(directory);
+              onFailed(e);
+              return;
+            }
+            done.accept(null);
+          }
+
+          @Override
+          public void onFailed(Exception cause) {
+            done.accept(cause);
+          }
+        });
   }
 
   /** The entries that led to such a state are gone, and with them this member's promises. */

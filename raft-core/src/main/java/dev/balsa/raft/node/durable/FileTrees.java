@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -91,6 +92,18 @@ final class FileTrees {
   /** Opens a file for writing. If it is missing, creates it for its owner only. */
   static FileChannel openForWriting(Path file) throws IOException {
     return DataFiles.openPrivate(file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+  }
+
+  /** Makes a directory and the files below it durable. */
+  static void sync(Path tree) throws IOException {
+    Set<Path> directories = new TreeSet<>(Set.of(parent(tree), tree));
+    for (Path file : files(tree).values()) {
+      DataFiles.sync(file);
+      directories.add(parent(file));
+    }
+    for (Path directory : directories) {
+      DataFiles.syncDirectory(directory);
+    }
   }
 
   /** Renames atomically and durably. */

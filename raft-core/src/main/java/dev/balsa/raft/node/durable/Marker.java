@@ -28,7 +28,11 @@ public record Marker(long machineIndex) implements StateMachine.Snapshot {
 
   @Override
   public void writeTo(OutputStream out) throws IOException {
-    out.write(ByteBuffer.allocate(BYTES).put(MAGIC).putLong(machineIndex).array());
+    out.write(bytes());
+  }
+
+  byte[] bytes() {
+    return ByteBuffer.allocate(BYTES).put(MAGIC).putLong(machineIndex).array();
   }
 
   /** Returns null for an ordinary snapshot. */

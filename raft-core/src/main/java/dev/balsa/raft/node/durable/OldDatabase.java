@@ -14,8 +14,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,14 +54,7 @@ final class OldDatabase {
     } finally {
       checkpoint.release();
     }
-    Set<Path> directories = new TreeSet<>(Set.of(FileTrees.parent(files.previous())));
-    for (Path file : FileTrees.files(files.previous()).values()) {
-      DataFiles.sync(file);
-      directories.add(FileTrees.parent(file));
-    }
-    for (Path directory : directories) {
-      DataFiles.syncDirectory(directory);
-    }
+    FileTrees.sync(files.previous());
   }
 
   /** Saves the files as they are, for a database that cannot make a checkpoint. */

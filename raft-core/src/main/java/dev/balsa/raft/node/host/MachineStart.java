@@ -14,6 +14,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.apply.ApplyWorker;
 import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
@@ -132,6 +133,10 @@ final class MachineStart<R> {
                 ? MembershipCodec.decode(entry.id(), entry.data())
                 : last;
       }
+      if (durable != null && durable.usableIndexAheadOfLog() > 0 && maybeAwaitRecovery(last)) {
+        isAhead = true;
+        return durable;
+      }
       Map<Long, Membership> groups = Map.of(health.id(), last);
       if (durable == null
           || !context.directory.mayRepair()
@@ -158,6 +163,25 @@ final class MachineStart<R> {
       isAhead = true;
       return durable;
     }
+  }
+
+  /** No peer can repair a sole voter, but a recovery can continue from its database. */
+  private boolean maybeAwaitRecovery(Membership last) {
+    if (last.featureLevel() < RecoveryService.FEATURE_LEVEL
+        || !last.isSoleVoter(context.identity.member().id())) {
+      return false;
+    }
+    if (last.founding().index() > last.id().index()) {
+      return true; // It began before this start.
+    }
+    boolean waits = Addresses.isShared(last) && context.directory.mayRepair();
+    if (waits) {
+      context
+          .directory
+          .withdrawals()
+          .onContradiction(health.id(), "the database has writes that the log has lost");
+    }
+    return waits;
   }
 
   /**

@@ -93,7 +93,7 @@ record RecoveryPlanner(
         .filter(
             each ->
                 from == 0 ? each.problem().isEmpty() : each.host().id() == from && each.isUsable())
-        .reduce((best, next) -> best.last().isAtLeast(next.last()) ? best : next)
+        .reduce((best, next) -> next.isFurtherThan(best) ? next : best)
         .orElseThrow(
             () ->
                 refusal(

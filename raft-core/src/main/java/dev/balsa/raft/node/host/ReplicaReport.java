@@ -43,9 +43,10 @@ record ReplicaReport(
   static ReplicaReport ofRunning(GroupRecovery replica) {
     Status status = replica.status();
     Membership members = status.membership();
+    long commit = Math.max(status.hardState().commit(), replica.databaseIndex());
     long highest =
         Math.max(
-            status.last().index(),
+            Math.max(status.last().index(), commit),
             Math.max(members.founding().index(), replica.successor().index()));
     String problem = replica.problem();
     if (status.last().index() == 0) {
@@ -55,8 +56,7 @@ record ReplicaReport(
       problem =
           "it needs a founding id and feature level %s, and is at level %s"
               .formatted(RecoveryService.FEATURE_LEVEL, members.featureLevel());
-    } else if (!members.contains(status.self().id())
-        && members.members().stream().noneMatch(each -> Addresses.isShared(each.context()))) {
+    } else if (!members.contains(status.self().id()) && !Addresses.isShared(members)) {
       problem = "its log does not name it as a member";
     }
     boolean isHalted = problem.isEmpty() && replica.isHalted();
@@ -65,7 +65,7 @@ record ReplicaReport(
         members,
         status.last(),
         status.hardState().term(),
-        status.hardState().commit(),
+        commit,
         highest,
         status.leader(),
         true,
@@ -107,6 +107,13 @@ record ReplicaReport(
   /** Whether the operator can name it as the source. */
   boolean isUsable() {
     return problem.isEmpty() || isHalted;
+  }
+
+  /** Whether it has more than the other. A database that is ahead of its log has no term. */
+  boolean isFurtherThan(ReplicaReport other) {
+    return (commit > last.index() || other.commit > other.last.index())
+        ? Math.max(commit, last.index()) > Math.max(other.commit, other.last.index())
+        : !other.last.isAtLeast(last);
   }
 
   Founding founding() {

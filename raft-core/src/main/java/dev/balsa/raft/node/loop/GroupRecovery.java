@@ -86,12 +86,19 @@ public final class GroupRecovery implements GroupPart {
     } else if (core.firstCorruptIndex() != 0) {
       return "entry " + core.firstCorruptIndex() + " is corrupt";
     }
-    return hasState() ? "" : "its state machine is reopening, or waits for a peer's state";
+    return hasState() || databaseIndex() > 0
+        ? ""
+        : "its state machine is reopening, or waits for a peer's state";
   }
 
   /** Whether it has stopped at an entry that it cannot apply. */
   public boolean isHalted() {
     return group.health().suspension().halt() != null;
+  }
+
+  /** The index of a database that is ahead of the log, which a recovery continues from; else 0. */
+  public long databaseIndex() {
+    return snapshots.durable() == null ? 0 : snapshots.durable().usableIndexAheadOfLog();
   }
 
   private boolean hasState() {
@@ -156,9 +163,11 @@ public final class GroupRecovery implements GroupPart {
     Status status = status();
     long index = status.snapshotIndex();
     if (core.isRefounding()) {
-      if (hasSnapshotAt(status.last().index(), status)) {
-        EntryId first = new EntryId(status.last().term(), status.membership().founding().index());
-        SnapshotMetadata founding = new SnapshotMetadata(first, status.membership().at(first));
+      EntryId first = new EntryId(status.last().term(), status.membership().founding().index());
+      SnapshotMetadata founding = new SnapshotMetadata(first, status.membership().at(first));
+      if (databaseIndex() > 0) {
+        copyDatabase(founding);
+      } else if (hasSnapshotAt(status.last().index(), status)) {
         copy(index, founding, false, () -> core.finishRefounding(founding));
       }
     } else if (!problem().isEmpty()
@@ -213,7 +222,25 @@ public final class GroupRecovery implements GroupPart {
     context.snapshotsOf(group.id()).add(Task.of(work));
   }
 
-  private void onCopyFailed(IOException cause) {
+  private void copyDatabase(SnapshotMetadata founding) {
+    isCopying = true;
+    snapshots
+        .durable()
+        .receiveOwn(
+            founding,
+            failure ->
+                group.post(
+                    () -> {
+                      if (failure == null) {
+                        isCopying = false;
+                        core.finishRefounding(founding);
+                      } else {
+                        onCopyFailed(failure);
+                      }
+                    }));
+  }
+
+  private void onCopyFailed(Exception cause) {
     LOG.warn(
         "group {}: the recovery waits, because the snapshot cannot be copied: {}",
         group.id(),

@@ -198,7 +198,9 @@ final class ReadyWork<R> implements LogWrite.Listener {
             violation.detail());
       }
       if (violation.kind() == PeerViolation.Kind.TRUNCATES_COMMITTED) {
-        group.health().failForContradiction(violation.from(), violation.detail());
+        group
+            .health()
+            .failForContradiction(violation.from(), core.status().membership(), violation.detail());
       }
       LOG.debug("group {}: dropped a message: {}", group.id(), violation);
     }

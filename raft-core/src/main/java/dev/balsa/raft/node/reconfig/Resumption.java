@@ -63,7 +63,9 @@ final class Resumption {
         deleted == null || permit.floor().isAtLeast(deleted.last())
             ? permit.floor()
             : deleted.last());
-    if (context.directory.databaseIndex(group.id()) > 0) {
+    // A sole voter resumes with such a database only as the source of a recovery.
+    if (context.directory.databaseIndex(group.id()) > 0
+        && !context.directory.isSoleVoter(core.status())) {
       group
           .health()
           .stateFence()

@@ -82,7 +82,10 @@ final class FirstLeaderCheck {
         && own.id().equals(answer.entry())
         && own.crc() == answer.checksum()
         && own.index() <= group.status().hardState().commit()) {
-      group.health().failForContradiction(answer.from(), "its entry " + own.index() + " differs");
+      group
+          .health()
+          .failForContradiction(
+              answer.from(), group.status().membership(), "its entry " + own.index() + " differs");
     }
   }
 }

@@ -138,12 +138,20 @@ public final class LogComparisons {
   private boolean isDue(ResumeRules rules, Comparison comparison) {
     if (!rules.hasLeader()) {
       // The group may have moved off all these voters since, and they would serve a second copy.
-      return (rules.haveAllHostsAnswered() && knowsAllHosts())
+      return (rules.haveAllHostsAnswered() && (knowsAllHosts() || hadResumedAlone()))
           || (!rules.isSoleVoter()
               && (rules.areAllHostsMembers() || ++comparison.roundsWithVoters > SEARCH_ROUNDS));
     }
     return ++comparison.roundsWithLeader > PROOF_ROUNDS
-        && (!context.directory.hasFinding() || withdrawals.canContain());
+        && (!context.directory.hasFinding() || withdrawals.canContain() || rules.isSuperseded());
+  }
+
+  /**
+   * A host's only group is withdrawn without a finding only if a restart has interrupted its
+   * resumption.
+   */
+  private boolean hadResumedAlone() {
+    return !context.directory.hasFinding() && withdrawals.storedGroups().size() == 1;
   }
 
   /** Only a group that is up to date knows the hosts that were added since a backup. */

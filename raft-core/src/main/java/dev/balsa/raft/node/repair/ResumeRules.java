@@ -140,7 +140,7 @@ final class ResumeRules {
                 each.needed(),
                 furthest.last().id().index(),
                 each.needed() > each.commit()
-                    ? "restore an older database, or move it away if the log can rebuild it"
+                    ? "recover the group from that database, or restore an older database"
                     : "recover the group");
       }
     }

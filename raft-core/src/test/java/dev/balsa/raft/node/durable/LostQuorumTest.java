@@ -83,6 +83,46 @@ class LostQuorumTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 60})
+  void continuesFromTheFurthestDatabaseIfAllLogsAreOlder(int ticksUntilCrash) throws IOException {
+    machines = FileTally::new;
+    cluster = new DurableCluster(root, 3);
+    cluster.options = options -> options.repair(true);
+    cluster.start(machines).write(3);
+    cluster.tick(2);
+    List<Peer> all = List.of(cluster.peer(1), cluster.peer(2), cluster.peer(3));
+    all.forEach(Peer::compact);
+    var logs = all.stream().map(peer -> peer.disk.copy()).toList();
+    cluster.write(3);
+    cluster.tick(2);
+    all.forEach(Peer::compact);
+    crash(1);
+    cluster.write(3);
+    cluster.tick(2);
+    all.subList(1, 3).forEach(Peer::compact);
+    crash(2, 3);
+    all.forEach(peer -> peer.disk = logs.get(all.indexOf(peer)));
+    restart(1, 2, 3);
+
+    RecoveryPlan plan = cluster.await(plan(1, 0));
+    assertThat(all).allMatch(peer -> peer.node.isWithdrawn());
+    assertThat(plan.warnings()).singleElement().asString().contains("the database of host 2");
+    assertThat(cluster.await(plan(1, 1)).warnings())
+        .anyMatch(line -> line.startsWith("host 2 has entries"));
+    var unused = cluster.peer(2).host.recover(plan);
+    cluster.tick(ticksUntilCrash);
+    crash(2);
+    restart(2);
+    Founding founding = cluster.await(cluster.peer(1).host.recover(plan));
+    cluster.tick(200);
+    assertFollow(founding, 1, 2, 3);
+    assertThat(cluster.peer(1).commandsIn("kept-1")).hasSize(6);
+    crash(1, 2, 3);
+    restart(1, 2, 3);
+    assertFollow(founding, 1, 2, 3);
+  }
+
+  @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void continuesFromTheFurthestReplica(boolean isDurable) throws IOException {
     start(5, isDurable);
