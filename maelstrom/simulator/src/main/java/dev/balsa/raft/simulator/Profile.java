@@ -54,13 +54,7 @@ public record Profile(String name, String story, int members, Duration duration,
               "leases with clock drift beyond the bound",
               LEASES.members,
               LEASES.duration,
-              LEASES.faults.focusedOn("leases-bad-clocks")),
-          new Profile(
-              "shard-drills",
-              "a sharded cluster is restored or forced, or loses volumes, a host or a clock",
-              5,
-              Duration.ofSeconds(10),
-              Faults.drills()));
+              LEASES.faults.focusedOn("leases-bad-clocks")));
 
   private static final List<Profile> ALL =
       List.of(
@@ -525,7 +519,13 @@ public record Profile(String name, String story, int members, Duration duration,
                   FaultKind.HUNG_LEADER,
                   FaultKind.SILENT_SENDER,
                   FaultKind.SLOW_CATCH_UP,
-                  FaultKind.OVERLOAD)));
+                  FaultKind.OVERLOAD)),
+          new Profile(
+              "shard-drills",
+              "a sharded cluster is restored or loses volumes or hosts, and an operator recovers it",
+              5,
+              Duration.ofSeconds(10),
+              Faults.drills()));
 
   private static Profile of(String name, String story, int members, FaultKind... kinds) {
     return new Profile(name, story, members, MINUTE, Faults.all(kinds));

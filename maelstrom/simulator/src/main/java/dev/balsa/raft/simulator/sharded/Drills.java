@@ -316,5 +316,6 @@ final class Drills {
       }
     }
     operator.use(shard);
+    operator.await(() -> hosts.stream().allMatch(Server::isUp));
   }
 }
