@@ -205,6 +205,15 @@ public interface Transport extends AutoCloseable {
     abortUnansweredFetch(group);
   }
 
+  /**
+   * Whether this transport carries {@link dev.balsa.raft.message.MemberQuery}; false by default. If
+   * not, a leader does not learn what its followers have applied, and promotes a learner once it
+   * has stored the log. Called by any thread.
+   */
+  default boolean carriesMemberQueries() {
+    return false;
+  }
+
   @Override
   void close();
 

@@ -22,6 +22,9 @@ import java.util.function.Consumer;
  * thread of its own: listeners and snapshot receivers are called by whoever delivers.
  */
 public final class MemoryTransport implements Transport {
+  /** What {@link #carriesMemberQueries} returns. */
+  public volatile boolean carriesQueries = true;
+
   private static final int CHUNK_BYTES = 4 << 10;
 
   private final MemoryNetwork network;
@@ -143,6 +146,11 @@ public final class MemoryTransport implements Transport {
   @Override
   public boolean carriesSleepMessages() {
     return network.carriesSleepMessages;
+  }
+
+  @Override
+  public boolean carriesMemberQueries() {
+    return carriesQueries;
   }
 
   @Override

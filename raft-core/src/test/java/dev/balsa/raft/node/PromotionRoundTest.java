@@ -3,6 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -117,5 +118,17 @@ class PromotionRoundTest {
     second.held.clear();
     single.tickUntilDone(added);
     assertThat(added.join().isVoter(2)).isTrue();
+  }
+
+  @Test
+  void learnerIsPromotedOverATransportWithoutMemberQueries() {
+    addLearner(Member.of(4, "m4"));
+    cluster.all().forEach(member -> member.transport.carriesQueries = false);
+    cluster.network.intercept(
+        (message, delivery) -> {
+          assertThat(message).isNotInstanceOf(MemberQuery.class);
+          delivery.run();
+        });
+    assertThat(promote()).isCompleted();
   }
 }

@@ -502,6 +502,11 @@ public final class NettyTransport implements Transport {
   }
 
   @Override
+  public boolean carriesMemberQueries() {
+    return true;
+  }
+
+  @Override
   public void flush() {
     for (PeerLink link : linkArray) {
       link.flush();

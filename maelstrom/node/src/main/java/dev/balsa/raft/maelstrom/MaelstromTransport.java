@@ -92,6 +92,11 @@ final class MaelstromTransport implements Transport {
 
   /** The lines are flushed by the thread that writes them. */
   @Override
+  public boolean carriesMemberQueries() {
+    return true;
+  }
+
+  @Override
   public void flush() {}
 
   @Override

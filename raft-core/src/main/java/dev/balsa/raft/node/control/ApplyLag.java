@@ -14,6 +14,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.Transport;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,6 +49,7 @@ public final class ApplyLag implements GroupPart {
 
   private record Question(long index, Consumer<byte[]> reply) {}
 
+  private final Transport transport;
   private final GroupHandle group;
   private final GroupCore core;
   private final MemberQueries queries;
@@ -78,6 +80,7 @@ public final class ApplyLag implements GroupPart {
   private @Nullable Question question;
 
   public ApplyLag(HostContext context, GroupHandle group, GroupCore core, MemberQueries queries) {
+    this.transport = context.transport;
     this.group = group;
     this.core = core;
     this.queries = queries;
@@ -186,6 +189,7 @@ public final class ApplyLag implements GroupPart {
   private void notifyLeader(boolean isBehind) {
     if (status.role() == RoleType.FOLLOWER
         && status.membership().contains(status.leader())
+        && isShared(status)
         && MemberQueries.isAvailable(status)) {
       MemberId leader = status.membership().member(status.leader()).memberId();
       long applied = isBehind ? status.appliedIndex() : CURRENT;
@@ -195,12 +199,18 @@ public final class ApplyLag implements GroupPart {
     }
   }
 
-  /** Below the feature level a leader gets no notices, so this member declines by itself. */
+  /** Whether members exchange what they have applied. A custom transport may lack the message. */
+  public boolean isShared(Status now) {
+    return now.membership().featureLevel() >= MemberQueries.FEATURE_LEVEL
+        && transport.carriesMemberQueries();
+  }
+
+  /** Where a leader gets no notices, this member declines by itself. */
   @Override
   public boolean intercept(Message message) {
     return message instanceof TimeoutNow order
         && !order.isPinned()
-        && status.membership().featureLevel() < MemberQueries.FEATURE_LEVEL
+        && !isShared(status)
         && isBehind();
   }
 

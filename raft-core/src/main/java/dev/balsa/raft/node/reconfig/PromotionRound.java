@@ -23,7 +23,7 @@ final class PromotionRound {
   private final long toStore;
   private final long toApply;
 
-  /** Null if there is no learner, or the feature level does not allow the question. */
+  /** Null if there is no learner, or the question cannot be sent. */
   private final MemberQueries.@Nullable Query applied;
 
   private long askedAt = -1;
@@ -37,8 +37,7 @@ final class PromotionRound {
     this.toStore = status.hardState().commit();
     // A leader that replays its log may have applied next to nothing.
     this.toApply = Math.max(status.appliedIndex(), status.membership().id().index());
-    boolean canAsk = status.membership().featureLevel() >= MemberQueries.FEATURE_LEVEL;
-    this.applied = canAsk && !learners.isEmpty() ? lag.ask(toApply) : null;
+    this.applied = lag.isShared(status) && !learners.isEmpty() ? lag.ask(toApply) : null;
   }
 
   /** What a learner still lacks, or null. Repeats the question once per tick. */

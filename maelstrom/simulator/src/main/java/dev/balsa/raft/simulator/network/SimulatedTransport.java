@@ -208,6 +208,11 @@ public final class SimulatedTransport implements Transport {
   }
 
   @Override
+  public boolean carriesMemberQueries() {
+    return true;
+  }
+
+  @Override
   public void flush() {}
 
   /** A frame came off the wire. */
