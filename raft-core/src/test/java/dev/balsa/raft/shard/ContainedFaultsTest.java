@@ -172,8 +172,9 @@ class ContainedFaultsTest {
     assertThat(add(3, 9, 1)).isEqualTo(21);
   }
 
-  @Test
-  void aGroupWaitsForItsLastVoterWhileTheOthersServe() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aGroupWaitsForItsLastVoterWhileTheOthersServe(boolean isLastWithdrawn) throws IOException {
     hosts.begin();
     create(9, 2L, 3L, 4L);
     MemoryLogEngine backup = hosts.disks.get(3L).copy();
@@ -206,6 +207,9 @@ class ContainedFaultsTest {
           }
         });
     hosts.start(4);
+    if (isLastWithdrawn) {
+      restartWithFinding(4);
+    }
     hosts.run(8_000);
     assertThat(hosts.running.get(2L).find(9).orElseThrow().status().leader()).isZero();
     hosts.network.intercept((message, delivery) -> delivery.run());
