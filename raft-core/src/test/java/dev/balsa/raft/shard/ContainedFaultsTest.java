@@ -161,6 +161,27 @@ class ContainedFaultsTest {
   }
 
   @Test
+  void restoredVotersDoNotResumeAGroupThatAnotherVoterHasLeft() throws IOException {
+    hosts.begin();
+    create(9, 2L, 3L, 4L);
+    MemoryLogEngine three = hosts.disks.get(3L).copy();
+    MemoryLogEngine four = hosts.disks.get(4L).copy();
+    hosts.await(hosts.on(1).move(9, 2, 1));
+    add(1, 9, 1);
+    hosts.runUntil(() -> hosts.running.get(2L).isDeleted(9));
+    hosts.crash(1);
+    mount(3, three);
+    mount(4, four);
+    restartWithFinding(3);
+    restartWithFinding(4);
+    hosts.run(15_000);
+    assertThat(hosts.running.get(3L).find(9).orElseThrow().status().leader()).isZero();
+    hosts.start(1);
+    assertHealthy(3);
+    assertThat(add(3, 9, 1)).isEqualTo(22);
+  }
+
+  @Test
   void votersResumeAlthoughTheOtherHostsAndTheCatalogAreDown() throws IOException {
     hosts.begin();
     create(9, 3L, 4L);

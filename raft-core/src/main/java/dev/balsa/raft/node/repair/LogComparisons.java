@@ -97,7 +97,7 @@ public final class LogComparisons {
 
   private void advance(PeerGroup group, Comparison comparison) {
     long id = group.id();
-    LogSummary own = LogSummary.of(context, group.status(), LogSummary.absent(self));
+    LogSummary own = LogSummary.of(context, group.status(), LogSummary.absent(self, false));
     ResumeRules rules =
         new ResumeRules(own, comparison.answers.values(), peers.addresses().keySet());
     String contradiction = withdrawals.contradiction(id);
@@ -209,7 +209,12 @@ public final class LogComparisons {
         send(
             id, peer.host(), message.request(), true, LogSummary.of(context, group.status(), peer));
       } else if (withdrawals.isEnabled() && !withdrawals.storedGroups().contains(id)) {
-        send(id, peer.host(), message.request(), true, LogSummary.absent(self));
+        send(
+            id,
+            peer.host(),
+            message.request(),
+            true,
+            LogSummary.absent(self, context.storage.isDeleted(id)));
       }
       context.transport.flush();
     }

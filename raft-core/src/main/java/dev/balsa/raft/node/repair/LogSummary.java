@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param isIntact whether the replica has entries, and is neither withdrawn nor resuming
  * @param differs whether it has another entry at the index of the asker's {@code committed}
  * @param isForked whether it has another command under the term and index of one of the asker's
+ * @param hasLeft whether the host has deleted its replica
  */
 @NullMarked
 record LogSummary(
@@ -38,6 +39,7 @@ record LogSummary(
     boolean leads,
     boolean differs,
     boolean isForked,
+    boolean hasLeft,
     Membership members) {
   /** One entry. Its term or checksum is 0 if that is not known. */
   record Sample(EntryId id, int checksum) {
@@ -69,9 +71,9 @@ record LogSummary(
     }
   }
 
-  static LogSummary absent(MemberId host) {
+  static LogSummary absent(MemberId host, boolean hasLeft) {
     return new LogSummary(
-        host, 0, Sample.NONE, Sample.NONE, 0, false, false, false, false, Membership.NONE);
+        host, 0, Sample.NONE, Sample.NONE, 0, false, false, false, false, hasLeft, Membership.NONE);
   }
 
   /** Describes this host's replica, and compares it with {@code other}. Not for the loop. */
@@ -94,6 +96,7 @@ record LogSummary(
         status.role() == RoleType.LEADER,
         atCommit.differsFrom(other.committed),
         atCommit.isForkOf(other.committed) || atLast.isForkOf(other.last),
+        false,
         status.membership());
   }
 
@@ -110,7 +113,13 @@ record LogSummary(
     byte[] configuration = MembershipCodec.encode(members);
     ByteBuffer out =
         ByteBuffer.allocate(8 * Long.BYTES + 2 * Integer.BYTES + 1 + configuration.length);
-    out.put((byte) ((isIntact ? 1 : 0) | (leads ? 2 : 0) | (differs ? 4 : 0) | (isForked ? 8 : 0)))
+    out.put(
+            (byte)
+                ((isIntact ? 1 : 0)
+                    | (leads ? 2 : 0)
+                    | (differs ? 4 : 0)
+                    | (isForked ? 8 : 0)
+                    | (hasLeft ? 16 : 0)))
         .putLong(term);
     for (Sample sample : List.of(committed, last)) {
       out.putLong(sample.id.term()).putLong(sample.id.index()).putInt(sample.checksum);
@@ -137,6 +146,7 @@ record LogSummary(
           (flags & 2) != 0,
           (flags & 4) != 0,
           (flags & 8) != 0,
+          (flags & 16) != 0,
           MembershipCodec.decode(idOf(in), Arrays.copyOfRange(bytes, in.position(), bytes.length)));
     } catch (IllegalArgumentException | BufferUnderflowException e) {
       return null;

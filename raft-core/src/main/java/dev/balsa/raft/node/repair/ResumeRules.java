@@ -124,6 +124,13 @@ final class ResumeRules {
     }
     LogSummary furthest = furthest();
     for (Pair pair : pairs) {
+      // Its deleted log went further than this configuration, and can no longer be compared.
+      if (leader == null
+          && pair.peer.hasLeft()
+          && latest.members().isVoter(pair.peer.host().id())) {
+        return name(pair.peer)
+            + " has left the group; if the whole group was deleted, call forceDeleteGroup here, and otherwise start its present members or recover it";
+      }
       if ((leader == null || pair.peer.equals(leader)) && conflicts(pair, furthest)) {
         return "the log of "
             + name(pair.peer)
