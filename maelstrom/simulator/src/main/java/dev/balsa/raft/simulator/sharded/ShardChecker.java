@@ -94,6 +94,10 @@ final class ShardChecker<S, I, R> {
   void onRecoveredFrom(long index) {
     log.tailMap(index, false).clear();
     parts.values().forEach(part -> part.tailMap(index, false).clear());
+    // A key that the source lacks runs again.
+    world.calls.stream()
+        .filter(call -> call.shard == shard && call.index > index)
+        .forEach(call -> call.index = 0);
     states.keySet().removeIf(key -> key.index() > index);
     seenIndex = Math.min(seenIndex, lastEntryUpTo(index));
     latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
