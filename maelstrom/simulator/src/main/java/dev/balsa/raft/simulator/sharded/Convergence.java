@@ -71,7 +71,7 @@ final class Convergence {
       if (shard.replicas().contains(process.id())) {
         wanted.add(shard.id());
         CheckedMachine<?, ?> replica = process.machines.get(shard.id());
-        if (replica == null || replica.applied < replica.checker.lastEntryUpTo(Long.MAX_VALUE)) {
+        if (replica == null || replica.applied < replica.checker.lastKeptEntry()) {
           problems.add("shard " + shard.id() + " lags on host " + process.id());
         }
       }

@@ -76,6 +76,11 @@ final class ShardChecker<S, I, R> {
     return Objects.requireNonNullElse(log.floorKey(index), 0L);
   }
 
+  /** The last entry that every replica must reach. A restore may have dropped later ones. */
+  long lastKeptEntry() {
+    return mayFork ? keptIndex : lastEntryUpTo(Long.MAX_VALUE);
+  }
+
   /** Some replicas have been restored to this index, and others to a later one. */
   void onRestoredTo(long index) {
     keep(index);
