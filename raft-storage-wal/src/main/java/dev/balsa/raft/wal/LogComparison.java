@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Which of several members' logs is furthest, by Raft's rule: the later term of the last readable
  * entry, then the higher index. That log has every committed entry that any of the others can
- * supply, unless it reports {@linkplain RecoveryReport#losses losses}. Immutable.
+ * supply, unless it reports {@linkplain RecoveryReport#losses losses} or there are {@link
+ * #warnings}. Immutable.
  */
 @NullMarked
 public final class LogComparison {
@@ -31,7 +32,7 @@ public final class LogComparison {
   private final List<String> warnings = new ArrayList<>();
   private final SortedSet<Long> foundedTwice = new TreeSet<>();
 
-  LogComparison(List<RecoveryReport> logs) {
+  LogComparison(List<RecoveryReport> logs, Map<Path, Map<Long, OfflineGroup>> groups) {
     this.logs = List.copyOf(logs);
     Map<Long, EntryId> best = new TreeMap<>();
     for (RecoveryReport log : logs) {
@@ -63,6 +64,23 @@ public final class LogComparison {
     for (RecoveryReport log : logs) {
       log.tombstones().forEach((id, deleted) -> maybeWarn(log, id, deleted.last(), best.get(id)));
     }
+    furthest.forEach(
+        (id, paths) ->
+            paths.stream().findFirst().ifPresent(path -> warnOfLostCommits(id, path, groups)));
+  }
+
+  /** Members that run on backups can elect a later term without entries that were committed. */
+  private void warnOfLostCommits(long id, Path best, Map<Path, Map<Long, OfflineGroup>> groups) {
+    OfflineGroup chosen = groups.getOrDefault(best, Map.of()).get(id);
+    groups.forEach(
+        (path, stored) -> {
+          OfflineGroup other = stored.get(id);
+          if (chosen != null && other != null && chosen.lacksCommitOf(other)) {
+            warnings.add(
+                "%s has committed entries of group %s that the furthest log, %s, lacks; perhaps that one was restored from a backup. Forcing either loses the other's writes, so export both first"
+                    .formatted(path, id, best));
+          }
+        });
   }
 
   /**
@@ -132,7 +150,10 @@ public final class LogComparison {
     }
   }
 
-  /** Deleted replicas and second foundings that make a group's furthest log doubtful, one each. */
+  /**
+   * Deleted replicas, second foundings and lost commits that make a group's furthest log doubtful,
+   * one each.
+   */
   public List<String> warnings() {
     return List.copyOf(warnings);
   }

@@ -11,6 +11,9 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.wal.inspect.GroupReport;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,6 +22,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param last the last readable entry
  * @param membership the latest configuration up to there, committed or not
+ * @param terms the term from each index on, beginning with the snapshot's
  */
 @NullMarked
 record OfflineGroup(
@@ -27,6 +31,7 @@ record OfflineGroup(
     SnapshotMetadata snapshot,
     EntryId last,
     Membership membership,
+    NavigableMap<Long, Long> terms,
     Reader reader) {
   /** Reads the entries of one group. */
   interface Reader {
@@ -44,6 +49,7 @@ record OfflineGroup(
       throws IOException {
     EntryId last = snapshot.id();
     Membership membership = snapshot.membership();
+    NavigableMap<Long, Long> terms = new TreeMap<>(Map.of(last.index(), last.term()));
     // A snapshot that was received and never recorded may contradict the log.
     List<Entry> at = snapshot.index() == 0 ? List.of() : reader.read(snapshot.index());
     boolean connects = at.isEmpty() || at.get(0).id().equals(last);
@@ -51,13 +57,16 @@ record OfflineGroup(
       List<Entry> entries = reader.read(last.index() + 1);
       connects = !entries.isEmpty() && entries.get(0).term() >= last.term();
       for (Entry entry : connects ? entries : List.<Entry>of()) {
+        if (entry.term() != last.term()) {
+          terms.put(entry.index(), entry.term());
+        }
         last = entry.id();
         if (entry.type() == EntryType.CONFIGURATION) {
           membership = MembershipCodec.decode(last, entry.data());
         }
       }
     }
-    return new OfflineGroup(id, hardState, snapshot, last, membership, reader);
+    return new OfflineGroup(id, hardState, snapshot, last, membership, terms, reader);
   }
 
   /** Passes on all entries after the snapshot, in order. */
@@ -71,6 +80,16 @@ record OfflineGroup(
       sink.accept(entries);
       next += entries.size();
     }
+  }
+
+  /** Whether this log visibly lacks the last entry that the other knows as committed. No I/O. */
+  boolean lacksCommitOf(OfflineGroup other) {
+    long commit =
+        Math.max(other.snapshot.index(), Math.min(other.hardState.commit(), other.last.index()));
+    Map.Entry<Long, Long> own = terms.floorEntry(commit);
+    Map.Entry<Long, Long> theirs = other.terms.floorEntry(commit);
+    return commit > last.index()
+        || (own != null && theirs != null && !own.getValue().equals(theirs.getValue()));
   }
 
   GroupReport report() {

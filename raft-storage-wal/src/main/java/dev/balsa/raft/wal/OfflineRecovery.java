@@ -80,8 +80,17 @@ public final class OfflineRecovery {
    */
   public static LogComparison compare(List<WalConfig> directories) throws IOException {
     List<RecoveryReport> logs = new ArrayList<>();
+    Map<Path, Map<Long, OfflineGroup>> groups = new TreeMap<>();
     for (WalConfig directory : directories) {
-      RecoveryReport log = of(directory).inspect();
+      RecoveryReport log =
+          of(directory)
+              .run(
+                  false,
+                  opened -> {
+                    RecoveryReport report = unchanged(opened, List.of());
+                    groups.put(report.directory(), opened.groups);
+                    return report;
+                  });
       logs.add(log);
       if (log.clusterId() != logs.get(0).clusterId()) {
         throw new WalException(
@@ -94,7 +103,7 @@ public final class OfflineRecovery {
                 log.clusterId()));
       }
     }
-    return new LogComparison(logs);
+    return new LogComparison(logs, groups);
   }
 
   /**

@@ -120,4 +120,18 @@ class FoundingComparisonTest {
     }
     assertThat(OfflineRecovery.of(real).reinstate().warnings()).hasSize(1);
   }
+
+  @Test
+  void aFurthestLogThatLacksACommittedEntryIsReported() throws IOException {
+    WalConfig restored = log("restored", 0xa, 10, 5, 1);
+    assertThat(OfflineRecovery.compare(List.of(log("real", 0xa, 10, 1, 1), restored)).warnings())
+        .singleElement()
+        .asString()
+        .startsWith(
+            "/data/real has committed entries of group 1 that the furthest log, /data/restored, lacks");
+    assertThat(
+            OfflineRecovery.compare(List.of(log("uncommitted", 0xa, 10, 1, 0), restored))
+                .warnings())
+        .isEmpty();
+  }
 }
