@@ -13,6 +13,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
+import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Verdict;
 import dev.balsa.raft.node.TestCluster;
@@ -224,6 +225,43 @@ public abstract class MachineContract<
       assertThat(returned.visits("alice")).isEqualTo(2);
       assertThat(cluster.data(1).resolveSibling("kept-1")).isNotEmptyDirectory();
       assertThat(cluster.await(cluster.node(3).checkState()).verdict()).isEqualTo(Verdict.EQUAL);
+    }
+  }
+
+  @Test
+  void aGroupIsRecoveredFromADatabaseThatIsAheadOfAllLogs() throws Exception {
+    try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {
+      List<Long> ids = List.of(1L, 2L, 3L);
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, cluster.node(2));
+      cluster.await(client.proposeOnce("logged", ALICE));
+      Runnable restoreLogs = cluster.backUpLogs();
+      cluster.await(client.proposeOnce("in all databases", ALICE));
+      cluster.await(cluster.node(3).takeSnapshot());
+      cluster.stop(3);
+      cluster.await(client.proposeOnce("in two databases", ALICE));
+      cluster.await(cluster.node(1).takeSnapshot());
+      restoreLogs.run();
+      for (long id : ids) {
+        cluster.start(id, machine());
+      }
+
+      RecoveryPlan plan = cluster.await(cluster.host(3).planRecovery(1, 0));
+      assertThat(plan.warnings()).singleElement().asString().contains("the database of host 1");
+      cluster.await(cluster.host(3).recover(plan));
+      cluster.runUntil(() -> cluster.node(1).status().membership().voters().size() == 3);
+      for (long id : ids) {
+        client = TypedClient.of(Visit.CODEC, cluster.node(id));
+        cluster.await(client.proposeOnce("in two databases", ALICE));
+        cluster.await(client.proposeOnce("new", ALICE));
+      }
+      assertThat(cluster.await(cluster.node(1).checkState()).verdict()).isEqualTo(Verdict.EQUAL);
+      assertThat(cluster.data(3).resolveSibling("kept-1")).isNotEmptyDirectory();
+
+      cluster.stop(1);
+      M restarted = machine();
+      cluster.start(1, restarted);
+      cluster.await(TypedClient.of(Visit.CODEC, cluster.node(1)).proposeOnce("last", ALICE));
+      assertThat(restarted.visits("alice")).isEqualTo(5);
     }
   }
 

@@ -31,6 +31,7 @@ public final class ManualCluster<R> implements AutoCloseable {
   private final Map<Long, RaftNode<Applied<R>>> nodes = new TreeMap<>();
   private final Path root;
   private long nanos;
+  private boolean repairs;
 
   /** Starts the members. */
   public ManualCluster(Path root, Supplier<? extends StateMachine<Applied<R>>> machines)
@@ -51,7 +52,7 @@ public final class ManualCluster<R> implements AutoCloseable {
             .storage(logs.get(id))
             .transport(transport)
             .machineDirectory(root.resolve("member-" + id))
-            .options(options -> options.trailingEntries(0))
+            .options(options -> options.trailingEntries(0).repair(repairs))
             .build();
     Members members = Members.of(Map.of(1L, "m1", 2L, "m2", 3L, "m3")).withPriority(1, 1);
     nodes.put(id, host.group(1, machine, members));
@@ -65,6 +66,17 @@ public final class ManualCluster<R> implements AutoCloseable {
     hosts.remove(id);
     nodes.remove(id);
     logs.put(id, logs.get(id).reopen());
+  }
+
+  /** Returns what stops all members and restores today's logs. They then start with repair on. */
+  public Runnable backUpLogs() {
+    Map<Long, MemoryLogEngine> backups = new TreeMap<>();
+    logs.forEach((id, log) -> backups.put(id, log.copy()));
+    return () -> {
+      close();
+      backups.forEach((id, log) -> logs.put(id, log.reopen()));
+      repairs = true;
+    };
   }
 
   public RaftHost host(long id) {
