@@ -19,6 +19,12 @@ public enum Excuse {
   DATABASE_DELETED("the simulator deleted a corrupt database that did not open"),
   REPLICA_RESTARTED("the simulator restarted a host whose replica failed on a lost database"),
   HISTORY_REWRITTEN("a restore or a forced recovery dropped committed entries"),
+  RESTORED_HOST_RESTARTED(
+      "the simulator restarted a host that stopped after a restore or a forced recovery"),
+  OUTDATED_REPLAY("an outdated host replayed a history that its shard had left"),
+  PLACEMENT_REWRITTEN("a shard gave up a replica after a restore or a forced recovery"),
+  BETWEEN_FOUNDINGS("a replica was between two foundings during a recovery"),
+  REMOUNTED_LOG("a host stopped for repair or replaced its log after its volumes returned"),
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),
   HUNG_FUTURES("requests outlasted their timeout on a member whose apply hung"),

@@ -41,7 +41,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
 
   final TemporaryDirectory directory = new TemporaryDirectory();
   final List<ClientCall> calls = new ArrayList<>();
-  final PlacementChecker placements = new PlacementChecker(verdict());
+  final PlacementChecker placements = new PlacementChecker(verdict(), marks());
   final SortedMap<String, Long> events = new TreeMap<>();
   final List<String> timeline = new ArrayList<>();
   final AdminClient admin = new AdminClient(this);

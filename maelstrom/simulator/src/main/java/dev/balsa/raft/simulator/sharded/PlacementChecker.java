@@ -5,6 +5,8 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Marks;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,10 +32,12 @@ final class PlacementChecker {
   private final Map<Long, Integer> fewest = new TreeMap<>();
 
   private final Verdict verdict;
+  private final Marks marks;
   private final Map<Long, Membership> committed = new TreeMap<>();
 
-  PlacementChecker(Verdict verdict) {
+  PlacementChecker(Verdict verdict, Marks marks) {
     this.verdict = verdict;
+    this.marks = marks;
   }
 
   void allow(long shard, int voters) {
@@ -63,12 +67,10 @@ final class PlacementChecker {
         members.members().stream()
             .filter(each -> members.isVoter(each.id()) || each.autoPromote())
             .count();
-    if (!isOff
-        && group != Shards.CATALOG_GROUP
+    if (group != Shards.CATALOG_GROUP
         && voters < sizes.getOrDefault(group, Deployment.REPLICAS)
         && voters < fewest.getOrDefault(group, Deployment.HOSTS)) {
-      verdict.violated(
-          Property.LAST_COPY,
+      violated(
           "shard "
               + group
               + " gives up a replica before its successor votes: "
@@ -78,11 +80,18 @@ final class PlacementChecker {
   }
 
   void onReplicaDeleted(long shard, long host) {
-    if (!isOff && !doomed.contains(shard) && of(shard).contains(host)) {
-      verdict.violated(
-          Property.LAST_COPY,
+    if (!doomed.contains(shard) && of(shard).contains(host)) {
+      violated(
           "host %s deletes its replica of shard %s, which still needs it: %s"
               .formatted(host, shard, describe(of(shard))));
+    }
+  }
+
+  private void violated(String detail) {
+    if (isOff) {
+      marks.on(Excuse.PLACEMENT_REWRITTEN);
+    } else {
+      verdict.violated(Property.LAST_COPY, detail);
     }
   }
 

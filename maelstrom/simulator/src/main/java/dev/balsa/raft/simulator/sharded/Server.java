@@ -82,6 +82,7 @@ final class Server<R> extends Machine {
       onTooOld.run();
     } else if (world.isRewritten) {
       // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
+      world.marks().on(Excuse.RESTORED_HOST_RESTARTED);
       lastFailure = what + ": " + failure.getMessage();
     } else if (!disk().hasFailed() && !disk().isToldBy(failure) && !asksForRepair(failure)) {
       world
@@ -92,11 +93,20 @@ final class Server<R> extends Machine {
     }
   }
 
+  /** Counts the excuse if the disk itself is intact. */
+  private boolean mayGiveUpLog() {
+    if (!disk().isDoubtful() && (isOutdated || world.isRewritten)) {
+      world.marks().on(isOutdated ? Excuse.REMOUNTED_LOG : Excuse.HISTORY_REWRITTEN);
+      return true;
+    }
+    return disk().isDoubtful();
+  }
+
   /** An intact volume has no reason to. */
   private boolean asksForRepair(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart()) {
-        return disk().isDoubtful() || isOutdated || world.isRewritten;
+        return mayGiveUpLog();
       }
     }
     return false;
@@ -109,7 +119,7 @@ final class Server<R> extends Machine {
   @Override
   public void onReplaced() {
     world.note("set aside", id(), "its log");
-    if (!disk().isDoubtful() && !isOutdated && !world.isRewritten) {
+    if (!mayGiveUpLog()) {
       world.verdict().violated(Property.IDENTITY, "host " + id() + " gives up an intact log");
     } else if (wasReordered) {
       world.marks().on(Excuse.REORDERED_WRITE);

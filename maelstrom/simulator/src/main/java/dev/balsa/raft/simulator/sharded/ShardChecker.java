@@ -85,6 +85,9 @@ final class ShardChecker<S, I, R> {
   void onRestoredTo(long index) {
     keep(index);
     mayFork = lastEntryUpTo(Long.MAX_VALUE) > index;
+    if (mayFork) {
+      world.marks().on(Excuse.HISTORY_REWRITTEN);
+    }
   }
 
   /** A host that is left has applied this index. */
@@ -128,6 +131,7 @@ final class ShardChecker<S, I, R> {
 
   void onEntry(Position at, long previous, byte[] entry, Applied<R> result) {
     if (isOutdated(at)) {
+      world.marks().on(Excuse.OUTDATED_REPLAY);
       return;
     }
     int hash = Arrays.hashCode(entry);
@@ -267,6 +271,7 @@ final class ShardChecker<S, I, R> {
 
   void onState(Position at, int release, int schema, String text, String when) {
     if (isOutdated(at)) {
+      world.marks().on(Excuse.OUTDATED_REPLAY);
       return;
     }
     Described known =

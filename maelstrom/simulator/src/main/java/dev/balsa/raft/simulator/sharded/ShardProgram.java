@@ -144,6 +144,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
           .checker(watch.group())
           .onRecoveredFrom(Math.max(watch.view().commit(), lastApplied(watch.group())));
       world.placements.allow(watch.group(), 1);
+      world.marks().on(Excuse.BETWEEN_FOUNDINGS);
     }
   }
 

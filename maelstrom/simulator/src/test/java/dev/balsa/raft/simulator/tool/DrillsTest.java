@@ -34,7 +34,11 @@ class DrillsTest {
     List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
     assertThat(drills).hasSameSizeAs(Drill.values());
     for (int i = 0; i < drills.size(); i++) {
-      assertThat(run(drills.get(i), i + 1L).marks()).contains("resize");
+      SeedResult result = run(drills.get(i), i + 1L);
+      assertThat(result.marks()).contains("resize");
+      if (drills.get(i).equals(FaultKind.RESTORED_LEFTOVER)) {
+        assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
+      }
     }
   }
 
@@ -42,7 +46,7 @@ class DrillsTest {
   void aLostQuorumIsRecoveredWithAllCheckersOnAndReplays() {
     SeedResult result = run(FaultKind.LOST_QUORUM, 2);
     assertThat(result.marks())
-        .contains("recover")
+        .contains("recover", Excuse.BETWEEN_FOUNDINGS.toString())
         .doesNotContain(Excuse.HISTORY_REWRITTEN.toString());
     assertThat(run(FaultKind.LOST_QUORUM, 2).traceHash()).isEqualTo(result.traceHash());
   }
