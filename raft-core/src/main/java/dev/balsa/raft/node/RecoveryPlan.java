@@ -89,6 +89,19 @@ public record RecoveryPlan(
             "host %s has entries that the source lacks, up to index %s"
                 .formatted(other.host(), Math.max(other.last().index(), other.commit())));
       }
+      // Whatever the terms: restored voters can elect a leader that lacks committed entries.
+      if (other.commit() > kept.commit()) {
+        lines.add(
+            "host %s has committed up to index %s, the source only up to %s; %s. Recover from host %s to keep them"
+                .formatted(
+                    other.host(),
+                    other.commit(),
+                    kept.commit(),
+                    other.commit() > last
+                        ? "committed entries will be lost"
+                        : "if the source was restored from a backup, committed entries may be lost",
+                    other.host()));
+      }
     }
     if (!unreachable.isEmpty()) {
       lines.add(
