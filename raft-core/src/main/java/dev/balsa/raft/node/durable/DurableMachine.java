@@ -93,6 +93,9 @@ public final class DurableMachine {
   private long indexAheadOfOwnLog;
   private boolean hasOpened;
 
+  /** The index of the last {@link #receiveOwn}. */
+  private volatile long ownCopyIndex;
+
   private Optional<Object> directoryKey = Optional.empty();
   private long directoryCheckedNanos;
   private boolean hadData;
@@ -372,6 +375,7 @@ public final class DurableMachine {
    * thread; {@code done} gets null or the failure.
    */
   public void receiveOwn(SnapshotMetadata snapshot, Consumer<@Nullable Exception> done) {
+    ownCopyIndex = snapshot.index();
     checkpoint(
         new CheckpointListener() {
           @Override
@@ -473,7 +477,8 @@ public final class DurableMachine {
     try {
       if (!installer.isUnfinished()) {
         prepareReplacement();
-        if (stored > 0 && Founding.generationOf(index) > Founding.generationOf(stored)) {
+        long old = index == ownCopyIndex ? 0 : Math.max(stored, usableIndexAheadOfLog());
+        if (old > 0 && Founding.generationOf(index) > Founding.generationOf(old)) {
           // It may hold acknowledged writes that the recovery has given up.
           installer.keepOld("the group was recovered from another replica");
         }

@@ -9,8 +9,10 @@ import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.IdSet;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RequestId;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -120,6 +122,57 @@ class LostQuorumTest {
     crash(1, 2, 3);
     restart(1, 2, 3);
     assertFollow(founding, 1, 2, 3);
+  }
+
+  /** Starts a host with group 1, and with a group 2 that host 1 founds alone, like a shard. */
+  private void startWithShard(Peer peer) throws IOException {
+    Members first = Members.none().and(1, Members.sharedAddress(1), "");
+    FileTally database = new FileTally();
+    peer.start(
+        database,
+        host -> {
+          host.group(1, new Tally(), cluster.first());
+          return peer.id == 1 ? host.group(2, database, first) : host.join(2, database, first);
+        });
+    cluster.tick(60);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2})
+  void aSoleVotersDatabaseThatIsAheadIsTheSourceOrIsKept(long source) throws IOException {
+    cluster = new DurableCluster(root, 2);
+    cluster.options = options -> options.repair(true);
+    Peer voter = cluster.peer(1);
+    startWithShard(voter);
+    startWithShard(cluster.peer(2));
+    cluster.await(
+        voter.node.changeMembership(
+            MembershipChange.none().addLearner(Member.of(2, Members.sharedAddress(2)))));
+    cluster.write(3);
+    cluster.tick(60);
+    crash(2);
+    var log = voter.disk.copy();
+    cluster.write(3);
+    voter.compact();
+    crash(1);
+    voter.disk = log;
+    startWithShard(voter);
+    startWithShard(cluster.peer(2));
+    assertThat(voter.node.isWithdrawn()).isTrue();
+
+    Founding founding =
+        cluster.await(voter.host.recover(cluster.await(voter.host.planRecovery(2, source))));
+    cluster.tick(200);
+    if (source == 2) {
+      cluster.expected.subList(3, 6).clear();
+    }
+    assertFollow(founding, 1, 2);
+    Path kept = voter.directory().resolveSibling("group-2").resolve("kept-1");
+    if (source == 2) {
+      assertThat(voter.commandsIn(kept.toString())).hasSize(6);
+    } else {
+      assertThat(kept).doesNotExist();
+    }
   }
 
   @ParameterizedTest
