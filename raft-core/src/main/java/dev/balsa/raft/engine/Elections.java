@@ -196,6 +196,10 @@ public final class Elections {
 
   /** This member once held a log that ended with {@code last}, and has deleted it. */
   public void forget(EntryId last) {
+    TraceSink trace = raft.trace();
+    if (trace != null) {
+      trace.on(new TraceEvent.Forgot(last));
+    }
     forgotten = last;
   }
 

@@ -59,6 +59,9 @@ public sealed interface TraceEvent {
    */
   record Resumed(long term) implements TraceEvent {}
 
+  /** The member may once have held a log that ended with {@code last}, and votes as if it did. */
+  record Forgot(EntryId last) implements TraceEvent {}
+
   /** Another configuration is in force: appended, brought by a snapshot, or taken back. */
   record Configured(Membership membership) implements TraceEvent {}
 

@@ -217,8 +217,10 @@ class FoundingTest {
     TestNode node = empty();
     node.raw().withdraw();
     var untraced = node.raw().copy();
+    untraced.setForgottenLog(id(4, 9));
     untraced.resume(100);
     assertThat(untraced.isAbstaining()).isFalse();
+    node.raw().setForgottenLog(id(4, 9));
     node.raw().resume(100);
     node.receive(node.peer(2).asksForVote(99, id(4, 9)));
     node.receive(node.peer(2).asksForVote(101, id(4, 9)));

@@ -112,7 +112,7 @@ public final class Candidacy implements Checker {
 
   /** Spelled out, apart from the comparison that the core goes by. */
   private void requireFair(Observed member, NodeView view, RequestVote request, boolean granted) {
-    EntryId own = view.lastId();
+    EntryId own = view.forgotten().compareTo(view.lastId()) > 0 ? view.forgotten() : view.lastId();
     EntryId other = request.lastLog();
     boolean isBehind =
         other.term() < own.term() || other.term() == own.term() && other.index() < own.index();

@@ -32,6 +32,7 @@ public final class NodeView implements TraceSink {
 
   private boolean committedInTerm;
   private boolean changed;
+  private EntryId forgotten = EntryId.ZERO;
   private long ticks;
   private Message cause;
 
@@ -78,6 +79,8 @@ public final class NodeView implements TraceSink {
         diskMovedAt = ticks - diskWaitTicks();
         lastWrite = ready.number();
       }
+    } else if (event instanceof TraceEvent.Forgot forgot) {
+      forgotten = forgot.last();
     } else if (event instanceof TraceEvent.TransferAsked) {
       transferAskedAt = ticks;
     } else if (event instanceof TraceEvent.SnapshotAsked asked) {
@@ -305,5 +308,10 @@ public final class NodeView implements TraceSink {
           "%s term %d leader %d log %d..%d durable %d commit %d applied %d",
           role, term, leader, firstIndex, lastIndex, durableIndex, commit, applied);
     }
+  }
+
+  /** The end of a log that the member has deleted or lost, and must still respect in votes. */
+  EntryId forgotten() {
+    return forgotten;
   }
 }
