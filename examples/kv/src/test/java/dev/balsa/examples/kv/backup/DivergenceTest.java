@@ -16,7 +16,11 @@ import dev.balsa.examples.kv.proto.PutRequest;
 import dev.balsa.examples.kv.proto.RangeRequest;
 import dev.balsa.examples.kv.proto.SnapshotRequest;
 import dev.balsa.examples.kv.server.Ending;
+import dev.balsa.examples.kv.server.KvMember;
 import dev.balsa.examples.kv.server.Supervisor;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -111,10 +115,40 @@ class DivergenceTest {
   private void restoreFrom(List<String> flags, String... backups) {
     members = OurMembers.of(directory.resolve("new"), backups.length, flags);
     for (int member = 1; member <= backups.length; member++) {
-      List<String> words =
-          new ArrayList<>(List.of("restore", directory.resolve(backups[member - 1]).toString()));
-      words.addAll(members.identity(member));
-      assertThat(SnapshotCommand.run(words.toArray(String[]::new), name -> null)).isZero();
+      restore(member, backups[member - 1]);
+      if (!backups[member - 1].equals(backups[0])) {
+        giveClusterIdOf(backups[0], member);
+      }
+    }
+  }
+
+  private void restore(int member, String backup) {
+    List<String> words = new ArrayList<>(List.of("restore", directory.resolve(backup).toString()));
+    words.addAll(members.identity(member));
+    assertThat(SnapshotCommand.run(words.toArray(String[]::new), name -> null)).isZero();
+  }
+
+  /**
+   * Keeps the member's state. With its own cluster id it would be refused before any hash check.
+   */
+  private void giveClusterIdOf(String backup, int member) {
+    Path data = directory.resolve("new/member-" + member);
+    try {
+      Path differing = Files.move(data, directory.resolve("differing"));
+      restore(member, backup);
+      try (Wal from = Wal.open(WalConfig.of(differing));
+          Wal to = Wal.open(WalConfig.of(data))) {
+        SnapshotMetadata first = from.recover(KvMember.GROUP).snapshot();
+        try (var state = from.snapshots().open(KvMember.GROUP, first.id());
+            var sink = to.snapshots().create(KvMember.GROUP, first)) {
+          byte[] bytes = new byte[(int) state.size()];
+          assertThat(state.read(0, bytes, 0, bytes.length)).isEqualTo(bytes.length);
+          sink.write(bytes);
+          sink.commit();
+        }
+      }
+    } catch (IOException e) {
+      throw new java.io.UncheckedIOException(e);
     }
   }
 
