@@ -90,7 +90,7 @@ sealed interface Operation {
    * then checked before each following command.
    */
   record Time(long elapsedMillis, long floorMillis, boolean isExact) implements Operation {
-    Time(long elapsedMillis, long floorMillis) {
+    public Time(long elapsedMillis, long floorMillis) {
       this(elapsedMillis, floorMillis, false);
     }
   }
