@@ -90,7 +90,7 @@ record Resizing(Cluster cluster, Administration calls) {
   CompletableFuture<@Nullable Void> setCatalogVoters(List<Long> hosts) {
     return calls.<@Nullable Void>withInventory(
         "setCatalogVoters",
-        task -> {
+        (Dispatcher.Task<@Nullable Void> task) -> {
           requireHosts("the catalog", hosts);
           List<Long> added = hosts.stream().filter(id -> !cluster.members().isVoter(id)).toList();
           calls.whenReachable(

@@ -107,7 +107,9 @@ final class Remedies {
         || operator.await(
             () ->
                 operator.callOn(
-                        server, "read " + shard, shards -> shards.read(shard, machine -> true))
+                        server,
+                        "read " + shard,
+                        shards -> shards.<Boolean>read(shard, machine -> true))
                     == DrillOperator.Outcome.DONE);
   }
 
