@@ -4,19 +4,25 @@ package dev.balsa.raft.node.context;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.Preemption;
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.lang.reflect.Proxy;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the transport's threads share with a host's workers. */
 @Timeout(120)
@@ -153,5 +159,41 @@ class ContextRaceTest {
     apply.join();
 
     assertThat(servedReads).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void groupsStayWithdrawnDuringEachWriteThatEndsTheDirectorysFinding(int write) throws Exception {
+    LogEngine disk = TestCluster.disk(1, 100);
+    AtomicInteger writes = new AtomicInteger();
+    LogEngine preempted =
+        (LogEngine)
+            Proxy.newProxyInstance(
+                LogEngine.class.getClassLoader(),
+                new Class<?>[] {LogEngine.class},
+                (proxy, method, arguments) -> {
+                  if (method.getName().equals("store")
+                      && preemption.isPreemptedThread()
+                      && writes.incrementAndGet() == write) {
+                    preemption.point();
+                  }
+                  return method.getName().equals("storedGroups")
+                      ? new TreeSet<>(List.of(1L, 2L))
+                      : method.invoke(disk, arguments);
+                });
+    LevelsInUse levels = new LevelsInUse();
+    levels.recordOwn(Withdrawals.FEATURE_LEVEL);
+    OwnDirectory directory =
+        new OwnDirectory(preempted, true, new Mailbox(), new Broadcast(), levels);
+    directory.refuse(HandshakeRefusal.OLDER_COPY, "restored", Map.of());
+
+    preemption.runToPoint(
+        () -> directory.withdrawals().resume(1, new Withdrawals.Permit(9, EntryId.ZERO)));
+
+    assertThat(List.of(1L, 2L)).allMatch(directory::hasFinding);
+    preemption.resume();
+    assertThat(List.of(1L, 2L))
+        .filteredOn(group -> directory.hasFinding(group))
+        .containsExactly(2L);
   }
 }
