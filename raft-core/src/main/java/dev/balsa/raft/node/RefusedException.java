@@ -9,6 +9,7 @@ public final class RefusedException extends RaftException {
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;
+  private final Refusal.Reason reason;
   private final boolean isSustainedOverload;
 
   public RefusedException(Refusal refusal) {
@@ -22,6 +23,7 @@ public final class RefusedException extends RaftException {
             + (refusal.detail().isEmpty() ? "" : ": " + refusal.detail())
             + (refusal.leader() == 0 ? "" : ", leader " + MemberId.text(refusal.leader())));
     this.refusal = refusal;
+    this.reason = refusal.reason();
     this.isSustainedOverload = isSustainedOverload;
   }
 
@@ -36,5 +38,22 @@ public final class RefusedException extends RaftException {
   /** The reason, and the leader as far as known. */
   public Refusal refusal() {
     return refusal;
+  }
+
+  @Override
+  public boolean mayHaveEffect() {
+    return false;
+  }
+
+  @Override
+  public boolean isRetryable() {
+    return reason != Refusal.Reason.TOO_LARGE
+        && reason != Refusal.Reason.CONFIGURATION_MISMATCH
+        && reason != Refusal.Reason.INVALID_CHANGE;
+  }
+
+  @Override
+  public String reasonName() {
+    return String.valueOf(reason);
   }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
@@ -138,7 +138,9 @@ final class Call<R, T extends @Nullable Object> {
       cancelDeadline();
       result.complete(answer.apply(applied));
     } else if (rejection.reason() == RejectedException.Reason.SKIPPED) {
-      fail(new OutcomeUnknownException(String.valueOf(rejection.getMessage())));
+      fail(
+          new OutcomeUnknownException(
+              String.valueOf(rejection.getMessage()), rejection.reasonName(), false));
     } else if (rejection.isResult()) {
       // It is stored under the call's key or sequence number, so no earlier attempt was applied.
       maybeApplied = false;
@@ -158,7 +160,7 @@ final class Call<R, T extends @Nullable Object> {
     if (failure instanceof RefusedException refused) {
       // Retries would only move the queue here. But an unknown outcome is worth resolving.
       boolean isShed = refused.isSustainedOverload() && !maybeApplied;
-      isPermanent = isShed || refused.refusal().reason() == Refusal.Reason.TOO_LARGE;
+      isPermanent = isShed || !refused.isRetryable();
     } else {
       maybeApplied = true;
     }
@@ -197,9 +199,12 @@ final class Call<R, T extends @Nullable Object> {
     // A refusal or rejection speaks for the last attempt only. An earlier one may have been
     // applied.
     if (maybeApplied && !(last instanceof OutcomeUnknownException)) {
+      RaftException cause = RaftException.from(last);
       OutcomeUnknownException unknown =
           new OutcomeUnknownException(
-              "an earlier attempt may have been applied; the last one ended with " + last);
+              "an earlier attempt may have been applied; the last one ended with " + last,
+              cause.mayHaveEffect() ? cause.reasonName() : "OUTCOME_UNKNOWN",
+              cause.isRetryable());
       result.completeExceptionally(unknown);
     } else {
       result.completeExceptionally(last);

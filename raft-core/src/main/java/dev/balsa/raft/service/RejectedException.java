@@ -42,12 +42,13 @@ public final class RejectedException extends RaftException {
   final long renewMillis;
 
   RejectedException(Reason reason, String detail) {
-    this(reason, detail, 0, 0);
+    this(reason, detail, "", 0, 0);
   }
 
-  private RejectedException(Reason reason, String detail, long expiredKeyIndex, long renewMillis) {
+  private RejectedException(
+      Reason reason, String detail, String code, long expiredKeyIndex, long renewMillis) {
     super(reason + ": " + detail);
-    this.code = "";
+    this.code = code;
     this.detail = detail;
     this.isForApply = false;
     this.reason = reason;
@@ -82,6 +83,11 @@ public final class RejectedException extends RaftException {
   /** As {@link #of}, with the reason {@link Reason#CONSTRAINT_VIOLATED}. */
   public static RejectedException ofConstraint(String constraint, String detail) {
     return forApply(Reason.CONSTRAINT_VIOLATED, constraint, detail);
+  }
+
+  /** For the limit of {@link SessionLimits} with this name. */
+  static RejectedException atLimit(String limit, String detail) {
+    return new RejectedException(Reason.LIMIT_REACHED, detail, limit, 0, 0);
   }
 
   static RejectedException skipped(long index) {
@@ -134,10 +140,7 @@ public final class RejectedException extends RaftException {
     return new RejectedException(reason, Encoding.readString(in), Encoding.readString(in), false);
   }
 
-  /**
-   * The name of the violated constraint, or the code that {@code apply} gave. Empty for the other
-   * reasons.
-   */
+  @Override
   public String code() {
     return code == null ? "" : code;
   }
@@ -153,6 +156,7 @@ public final class RejectedException extends RaftException {
         Reason.SESSION_EXPIRED,
         "the idempotency key may have expired since the first attempt; keep timeToLive (%s ms) above the retry time and requestTimeout"
             .formatted(timeToLiveMillis),
+        "",
         expiredKeyIndex,
         renewMillis);
   }
@@ -165,6 +169,22 @@ public final class RejectedException extends RaftException {
   /** Why the attempt was rejected. */
   public Reason reason() {
     return reason;
+  }
+
+  /** True only for {@link Reason#RESULT_UNREADABLE} and {@link Reason#SKIPPED}. */
+  @Override
+  public boolean mayHaveEffect() {
+    return reason == Reason.RESULT_UNREADABLE || reason == Reason.SKIPPED;
+  }
+
+  @Override
+  public boolean isRetryable() {
+    return reason == Reason.LIMIT_REACHED;
+  }
+
+  @Override
+  public String reasonName() {
+    return reason.name();
   }
 
   /** The causes. More may be added. */

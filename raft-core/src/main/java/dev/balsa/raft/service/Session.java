@@ -57,8 +57,8 @@ public final class Session<C, R> {
       // the links' whole capacity, and keep the session at its limit.
       if (hasReachedLimit && lastSequence + 1 - inFlight.first() >= maxUnacknowledged) {
         return CompletableFuture.failedFuture(
-            new RejectedException(
-                Reason.LIMIT_REACHED,
+            RejectedException.atLimit(
+                "maxUnacknowledged",
                 "session %s has reached maxUnacknowledged=%s; wait for earlier commands, or raise the limit"
                     .formatted(id, maxUnacknowledged)));
       }

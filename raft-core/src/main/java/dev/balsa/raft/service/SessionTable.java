@@ -188,8 +188,8 @@ final class SessionTable<R> {
     }
     byte[] key = resultKey(id, sequence);
     if (sequence - acknowledged > rows.limits.maxUnacknowledged && rows.get(key) == null) {
-      return reject(
-          Reason.LIMIT_REACHED,
+      return rejectAtLimit(
+          "maxUnacknowledged",
           index,
           "sequence number %s is more than maxUnacknowledged=%s above the acknowledged %s; wait for earlier commands, or raise the limit"
               .formatted(sequence, rows.limits.maxUnacknowledged, acknowledged));
@@ -352,8 +352,8 @@ final class SessionTable<R> {
 
   private Applied<R> open(long index) {
     if (rows.sessions() >= rows.limits.maxSessions) {
-      return reject(
-          Reason.LIMIT_REACHED,
+      return rejectAtLimit(
+          "maxSessions",
           index,
           "%s sessions are open and maxSessions=%s; close some, or raise the limit"
               .formatted(rows.sessions(), rows.limits.maxSessions));
@@ -428,11 +428,15 @@ final class SessionTable<R> {
   }
 
   private Applied<R> rejectAsFull(long index) {
-    return reject(
-        Reason.LIMIT_REACHED,
+    return rejectAtLimit(
+        "maxBytes",
         index,
         "the session table holds %s bytes and maxBytes=%s; wait for entries to expire, lower timeToLive, or raise the limit"
             .formatted(rows.bytes(), rows.limits.maxBytes));
+  }
+
+  private Applied<R> rejectAtLimit(String limit, long index, String detail) {
+    return Applied.rejected(RejectedException.atLimit(limit, detail), index, clock());
   }
 
   private Applied<R> reject(Reason reason, long index, String detail) {

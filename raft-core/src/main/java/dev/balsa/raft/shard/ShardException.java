@@ -36,6 +36,21 @@ public final class ShardException extends RaftException {
     return replicas;
   }
 
+  @Override
+  public boolean mayHaveEffect() {
+    return false;
+  }
+
+  @Override
+  public boolean isRetryable() {
+    return reason == Reason.NOT_HERE || reason == Reason.BUSY || reason == Reason.NO_QUORUM;
+  }
+
+  @Override
+  public String reasonName() {
+    return reason.name();
+  }
+
   /** The causes. More may be added. */
   public enum Reason {
     /** No shard has this id. */

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RefusedException;
-import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.remote.proto.Failure;
 import io.grpc.Metadata;
@@ -11,7 +10,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.Locale;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
@@ -58,32 +56,25 @@ final class Failures {
     return refused(reason, detail).toBuilder().setOutcome(Failure.Outcome.UNKNOWN).build();
   }
 
+  /** Whether a refusal with this reason may pass. */
+  static boolean isTransient(String reason) {
+    return TRANSIENT.contains(reason);
+  }
+
   /** Only exceptions that promise "no effect" become refusals. */
-  static Failure of(Throwable failure) {
-    if (failure instanceof CompletionException && failure.getCause() != null) {
-      return of(failure.getCause());
+  static Failure of(Throwable thrown) {
+    RaftException e = RaftException.from(thrown);
+    Failure.Builder failure =
+        refused(e.reasonName(), String.valueOf(e.getMessage())).toBuilder()
+            .setOutcome(e.mayHaveEffect() ? Failure.Outcome.UNKNOWN : Failure.Outcome.REFUSED)
+            .setRetryable(e.isRetryable())
+            .setCode(e.code());
+    if (e instanceof RefusedException refused) {
+      failure.setSustainedOverload(refused.isSustainedOverload());
+    } else if (e instanceof ShardException shard) {
+      shard.replicas().forEach(host -> host.clientAddress().ifPresent(failure::addHosts));
     }
-    String message = String.valueOf(failure.getMessage());
-    if (failure instanceof RemoteRefusedException e) {
-      return refused(e.reason(), e.detail);
-    } else if (failure instanceof RefusedException e) {
-      return refused(e.refusal().reason().name(), message).toBuilder()
-          .setSustainedOverload(e.isSustainedOverload())
-          .build();
-    } else if (failure instanceof RejectedException e) {
-      // This rejection reports that the command has run.
-      return e.reason() == RejectedException.Reason.RESULT_UNREADABLE
-          ? unknown(e.reason().name(), message)
-          : refused(e.reason().name(), message).toBuilder().setCode(e.code()).build();
-    } else if (failure instanceof ShardException e) {
-      return refused(e.reason().name(), message).toBuilder()
-          .addAllHosts(
-              e.replicas().stream().flatMap(host -> host.clientAddress().stream()).toList())
-          .build();
-    } else if (failure instanceof OutcomeUnknownException) {
-      return unknown("OUTCOME_UNKNOWN", message).toBuilder().setRetryable(true).build();
-    }
-    return unknown("INTERNAL", failure.toString());
+    return failure.build();
   }
 
   /** The error of a unary call. */

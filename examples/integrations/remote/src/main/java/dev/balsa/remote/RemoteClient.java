@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +56,9 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   /** Beyond this many shards, the routes of those without a session are dropped. */
   private static final int MAX_ROUTES = 65_536;
+
+  private static final Set<String> UNKNOWN_REASONS =
+      Set.of("RESULT_UNREADABLE", "SKIPPED", "INTERNAL");
 
   private final Protocol<C, R, Q, A> protocol;
   private final Request openSession;
@@ -206,13 +210,17 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   private static RaftException exception(Failure failure) {
-    return failure.getOutcome() == Failure.Outcome.REFUSED
-        ? new RemoteRefusedException(failure.getReason(), failure.getDetail(), failure.getCode())
-        : new OutcomeUnknownException(
-            "the command may have been applied; its call ended with "
-                + failure.getReason()
-                + ": "
-                + failure.getDetail());
+    String reason = failure.getReason();
+    if (failure.getOutcome() == Failure.Outcome.REFUSED) {
+      return new RemoteRefusedException(
+          reason, failure.getDetail(), failure.getCode(), failure.getRetryable());
+    }
+    // The last attempt's refusal must not pass for the outcome of the call.
+    return new OutcomeUnknownException(
+        "the command may have been applied; its call ended with %s: %s"
+            .formatted(reason, failure.getDetail()),
+        UNKNOWN_REASONS.contains(reason) ? reason : "OUTCOME_UNKNOWN",
+        failure.getRetryable());
   }
 
   private void start(PendingCall call) {

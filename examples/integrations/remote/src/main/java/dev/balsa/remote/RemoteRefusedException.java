@@ -14,17 +14,19 @@ public final class RemoteRefusedException extends RaftException {
 
   private final String reason;
   private final String code;
+  private final boolean isRetryable;
   final String detail;
 
   RemoteRefusedException(String reason, String detail) {
-    this(reason, detail, "");
+    this(reason, detail, "", Failures.isTransient(reason));
   }
 
-  RemoteRefusedException(String reason, String detail, String code) {
+  RemoteRefusedException(String reason, String detail, String code, boolean isRetryable) {
     super(reason + ": " + detail);
     this.code = code;
     this.reason = reason;
     this.detail = detail;
+    this.isRetryable = isRetryable;
   }
 
   /**
@@ -36,10 +38,22 @@ public final class RemoteRefusedException extends RaftException {
     return reason;
   }
 
-  /**
-   * As {@link RejectedException#code}: the violated constraint or the state machine's code;
-   * otherwise empty.
-   */
+  @Override
+  public boolean mayHaveEffect() {
+    return false;
+  }
+
+  @Override
+  public boolean isRetryable() {
+    return isRetryable;
+  }
+
+  @Override
+  public String reasonName() {
+    return reason;
+  }
+
+  @Override
   public String code() {
     return code;
   }

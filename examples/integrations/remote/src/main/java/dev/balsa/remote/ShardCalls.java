@@ -185,7 +185,11 @@ final class ShardCalls {
 
   /** Not {@code maxUnacknowledged}, which a higher sequence number would exceed even more. */
   private static boolean isTableFull(Failure failure) {
-    return failure.getReason().equals("LIMIT_REACHED") && failure.getDetail().contains("maxBytes=");
+    // Servers of earlier releases send no code, and name the limit only in their text.
+    return failure.getReason().equals("LIMIT_REACHED")
+        && (failure.getCode().isEmpty()
+            ? failure.getDetail().contains("maxBytes=")
+            : failure.getCode().equals("maxBytes"));
   }
 
   private void requeue(PendingCall call) {
