@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -21,14 +22,19 @@ final class Comparison {
 
   private final String bench;
   private final List<String> targets;
-  private final int candidates;
+  private final BiPredicate<Integer, Integer> isCompared;
   private final Map<String, List<List<Double>>> samples = new LinkedHashMap<>();
 
   /** The first {@code candidates} targets are compared with the others, the baselines. */
   Comparison(String bench, List<String> targets, int candidates) {
+    this(bench, targets, (target, baseline) -> target < candidates && baseline >= candidates);
+  }
+
+  /** The predicate gets the indexes of a target and of a possible baseline. */
+  Comparison(String bench, List<String> targets, BiPredicate<Integer, Integer> isCompared) {
     this.bench = bench;
     this.targets = List.copyOf(targets);
-    this.candidates = candidates;
+    this.isCompared = isCompared;
   }
 
   /** The targets' indexes in the order of this round. It rotates, so that none is always first. */
@@ -55,10 +61,12 @@ final class Comparison {
           for (int i = 0; i < targets.size(); i++) {
             printSpread(out, json, figure, targets.get(i), spreads.get(i));
           }
-          for (int i = 0; i < candidates; i++) {
-            for (int j = candidates; j < targets.size(); j++) {
-              double ratio = spreads.get(i).median() / spreads.get(j).median();
-              printRatio(out, json, figure, targets.get(i), targets.get(j), ratio);
+          for (int i = 0; i < targets.size(); i++) {
+            for (int j = 0; j < targets.size(); j++) {
+              if (isCompared.test(i, j)) {
+                double ratio = spreads.get(i).median() / spreads.get(j).median();
+                printRatio(out, json, figure, targets.get(i), targets.get(j), ratio);
+              }
             }
           }
         });

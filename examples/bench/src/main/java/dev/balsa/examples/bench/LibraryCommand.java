@@ -5,6 +5,7 @@ import dev.balsa.examples.bench.library.LibraryCluster;
 import dev.balsa.examples.bench.library.MemberSetup;
 import dev.balsa.examples.bench.library.Mode;
 import dev.balsa.examples.bench.library.Peer;
+import dev.balsa.examples.bench.library.Variant;
 import dev.balsa.examples.bench.measure.Measurement;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -23,7 +24,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** Measures the library without a service: log, network and core together. */
+/** Measures the library: log, network and core together, alone or under a whole service. */
 @Command(
     name = "library",
     description = {
@@ -31,6 +32,12 @@ import picocli.CommandLine.Spec;
           + " state machine does nothing. Commands are proposed within the leader's process, so many at"
           + " a time; each is measured until it is committed and applied there.",
       "Each figure is the median over the rounds; the CPU time is that of all processes.",
+      "The modes heapN, sqliteN and rocksdbN measure a whole service: a remote client in the first"
+          + " member's process sends upserts to N shards with typed state machines. Append +preset"
+          + " for the preset, and then +scan for one 500 ms query a second on another shard. Their"
+          + " baselines are heap1, sqlite-alone and rocksdb-alone (no Raft; transactions of 64), and"
+          + " with +scan the same mode without it. That of groupsN is floorN, which does only the"
+          + " I/O and the thread handoffs.",
       "With --modes remote and --against jraft-rpc, a client in a fourth process proposes.",
       "With BALSA_JAVA_OPTS=-Dbench.blocking=true, threads wait for the requests instead of callbacks."
     },
@@ -60,15 +67,18 @@ final class LibraryCommand implements Callable<Integer> {
       defaultValue = "leader",
       paramLabel = "MODE",
       description =
-          "Any of ${COMPLETION-CANDIDATES}, in interleaved rounds. Without --against, each is"
-              + " compared with the last. Default: ${DEFAULT-VALUE}.")
-  private Set<Mode> modes;
+          "Any of leader, follower, reads, lease-reads, sessions, remote, fdatasync, groups[N],"
+              + " floor[N], heap[N], sqlite[N], rocksdb[N], sqlite-alone and rocksdb-alone, in"
+              + " interleaved rounds; service stands for all that the description names. Without"
+              + " --against, each is compared with its baseline or, if the run has no such pair,"
+              + " with the last. Default: ${DEFAULT-VALUE}.")
+  private List<String> modes;
 
   @Option(
       names = "--groups",
       defaultValue = "48",
       paramLabel = "COUNT",
-      description = "Groups of the mode groups. Default: ${DEFAULT-VALUE}.")
+      description = "Groups of the modes groups and floor. Default: ${DEFAULT-VALUE}.")
   private int groups;
 
   @Option(
@@ -123,8 +133,9 @@ final class LibraryCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     check();
     PrintWriter out = spec.commandLine().getOut();
-    if (!peers.isEmpty() || !modes.equals(Set.of(Mode.LEADER))) {
-      return compare(out);
+    List<Variant> variants = variants();
+    if (!peers.isEmpty() || !variants.equals(List.of(Variant.of(Mode.LEADER)))) {
+      return compare(variants, out);
     }
     if (!json) {
       out.printf(
@@ -134,7 +145,7 @@ final class LibraryCommand implements Callable<Integer> {
     }
     long errors = 0;
     try (Scratch scratch = Scratch.in(directory);
-        LibraryCluster cluster = new LibraryCluster(scratch.path(), setup(Mode.LEADER))) {
+        LibraryCluster cluster = new LibraryCluster(scratch.path(), setup(variants.get(0)))) {
       for (int count : outstanding) {
         Measurement median = measure(cluster, count);
         print(out, count, median);
@@ -144,26 +155,37 @@ final class LibraryCommand implements Callable<Integer> {
     return errors == 0 ? 0 : 1;
   }
 
-  private int compare(PrintWriter out) throws IOException, InterruptedException {
+  private List<Variant> variants() {
+    try {
+      return modes.stream().flatMap(mode -> Variant.parseAll(mode).stream()).distinct().toList();
+    } catch (IllegalArgumentException e) {
+      throw new ParameterException(spec.commandLine(), "--modes: " + e.getMessage(), e);
+    }
+  }
+
+  private int compare(List<Variant> variants, PrintWriter out)
+      throws IOException, InterruptedException {
     String classPath = peers.isEmpty() ? "" : Peer.classPath(peersDirectory);
     Duration warmUp = Duration.ofSeconds(jitWarmUpSeconds);
     try (Scratch scratch = Scratch.in(directory);
         PeerComparison libraries = new PeerComparison(payloadBytes, spec.commandLine().getErr())) {
-      for (Mode mode : modes) {
-        libraries.add(setup(mode), scratch.path());
-        libraries.warmUp(outstanding, mode == Mode.FDATASYNC ? Duration.ZERO : warmUp);
+      for (Variant variant : variants) {
+        libraries.add(setup(variant), scratch.path());
+        boolean isNative = variant.mode() == Mode.FDATASYNC;
+        boolean isWarm = variant.hasScan() && variants.contains(variant.members());
+        libraries.warmUp(outstanding, isNative || isWarm ? Duration.ZERO : warmUp);
       }
       for (Peer peer : peers) {
         libraries.add(peer, classPath, scratch.path());
         libraries.warmUp(outstanding, warmUp);
       }
-      libraries.measure(outstanding, rounds, Math.max(1, peers.size())).print(out, json);
+      libraries.measure(outstanding, rounds).print(out, json);
       return libraries.errors() == 0 ? 0 : 1;
     }
   }
 
-  private MemberSetup setup(Mode mode) {
-    return new MemberSetup(mode, groups, sessions, applyOnLoop);
+  private MemberSetup setup(Variant variant) {
+    return new MemberSetup(variant, groups, sessions, applyOnLoop);
   }
 
   private Measurement measure(LibraryCluster cluster, int count)

@@ -6,6 +6,7 @@ import dev.balsa.examples.bench.library.LibraryCluster;
 import dev.balsa.examples.bench.library.MemberSetup;
 import dev.balsa.examples.bench.library.Mode;
 import dev.balsa.examples.bench.library.Peer;
+import dev.balsa.examples.bench.library.Variant;
 import dev.balsa.examples.bench.measure.Measurement;
 import dev.balsa.examples.bench.wal.RawWrites;
 import java.io.IOException;
@@ -14,10 +15,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +34,9 @@ final class PeerComparison implements AutoCloseable {
   private final List<String> names = new ArrayList<>();
   private final List<LibraryCluster> clusters = new ArrayList<>();
   private final List<Target> targets = new ArrayList<>();
-  private final Map<Mode, LibraryCluster> own = new EnumMap<>(Mode.class);
+  private final Map<Variant, LibraryCluster> own = new HashMap<>();
+  private final List<Variant> variants = new ArrayList<>();
+  private final Set<LibraryCluster> loaded = new HashSet<>();
   private @Nullable RawWrites disk;
   private final int payloadBytes;
   private final PrintWriter progress;
@@ -48,23 +53,25 @@ final class PeerComparison implements AutoCloseable {
 
   /** Adds one of Balsa's modes, and starts its cluster unless another mode has. */
   void add(MemberSetup setup, Path directory) throws IOException {
-    Mode mode = setup.mode();
-    names.add(mode == Mode.LEADER ? "balsa" : mode.toString());
-    Path path = directory.resolve(mode.toString());
+    Variant variant = setup.variant();
+    Mode mode = variant.mode();
+    variants.add(variant);
+    names.add(mode == Mode.LEADER ? "balsa" : variant.toString());
+    Path path = directory.resolve(variant.toString());
     if (mode == Mode.FDATASYNC) {
       RawWrites file = new RawWrites(path, Math.max(1, payloadBytes));
       disk = file;
       targets.add((outstanding, time) -> file.run(time));
       return;
     }
-    LibraryCluster running = own.get(mode.members());
+    LibraryCluster running = own.get(variant.members());
     LibraryCluster cluster =
         running != null ? running : new LibraryCluster(Files.createDirectory(path), setup);
     if (running == null) {
-      own.put(mode.members(), cluster);
+      own.put(variant.members(), cluster);
       clusters.add(cluster);
     }
-    targets.add((outstanding, time) -> cluster.run(mode, outstanding, payloadBytes, time));
+    targets.add((outstanding, time) -> run(cluster, variant, outstanding, time));
   }
 
   void add(Peer peer, String classPath, Path directory) throws IOException {
@@ -73,12 +80,15 @@ final class PeerComparison implements AutoCloseable {
             Files.createDirectory(directory.resolve(peer.toString())), peer, classPath);
     names.add(peer.toString());
     clusters.add(cluster);
-    targets.add((outstanding, time) -> cluster.run(outstanding, payloadBytes, time));
+    targets.add((outstanding, time) -> run(cluster, Variant.of(Mode.LEADER), outstanding, time));
   }
 
   /** Warms up the target that was added last. */
   void warmUp(List<Integer> loads, Duration time) throws IOException, InterruptedException {
     int last = targets.size() - 1;
+    if (!loaded.isEmpty()) {
+      awaitRest();
+    }
     // Each load takes other branches, and would be recompiled in its first measured run.
     for (int outstanding : loads) {
       report(
@@ -89,14 +99,27 @@ final class PeerComparison implements AutoCloseable {
     }
   }
 
-  /** Compares each target with the last {@code baselines} ones. */
-  Comparison measure(List<Integer> loads, Rounds rounds, int baselines)
-      throws IOException, InterruptedException {
-    Comparison comparison = new Comparison("library", names, names.size() - baselines);
+  /**
+   * Modes are compared with the other libraries; without any, with their baselines; and if none of
+   * those is measured, with the last mode.
+   */
+  private Comparison comparison() {
+    if (names.size() > variants.size()) {
+      return new Comparison("library", names, variants.size());
+    }
+    List<Integer> baselines =
+        variants.stream().map(each -> each.baseline().map(variants::indexOf).orElse(-1)).toList();
+    return baselines.stream().allMatch(index -> index < 0)
+        ? new Comparison("library", names, names.size() - 1)
+        : new Comparison("library", names, (target, other) -> other.equals(baselines.get(target)));
+  }
+
+  Comparison measure(List<Integer> loads, Rounds rounds) throws IOException, InterruptedException {
+    Comparison comparison = comparison();
     for (int round = 0; round < rounds.count(); round++) {
       for (int outstanding : loads) {
         for (int target : comparison.order(round)) {
-          ServerProcesses.awaitRest(clusters.stream().map(LibraryCluster::processes).toList());
+          awaitRest();
           targets.get(target).run(outstanding, rounds.warmUp());
           Measurement run = targets.get(target).run(outstanding, rounds.measured());
           report("round " + (round + 1), names.get(target), outstanding, run);
@@ -110,6 +133,18 @@ final class PeerComparison implements AutoCloseable {
       }
     }
     return comparison;
+  }
+
+  /** Waits only for the clusters that have run: many idle ones together are never at rest. */
+  private void awaitRest() throws InterruptedException {
+    ServerProcesses.awaitRest(loaded.stream().map(LibraryCluster::processes).toList());
+    loaded.clear();
+  }
+
+  private Measurement run(LibraryCluster cluster, Variant variant, int outstanding, Duration time)
+      throws IOException, InterruptedException {
+    loaded.add(cluster);
+    return cluster.run(variant, outstanding, payloadBytes, time);
   }
 
   /** The commands that failed in measured runs. */

@@ -3,9 +3,11 @@ package dev.balsa.examples.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.examples.bench.library.Variant;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -68,6 +70,52 @@ class LibraryCommandTest {
         .contains("--outstanding must each be 1 to 10000")
         .contains("--seconds must be more than 0")
         .contains("nowhere is no directory");
+  }
+
+  @Test
+  void aMalformedModeIsNamedWithTheRemedy() {
+    for (String mode : new String[] {"paxos", "sqlite0", "heap1001", "reads3", "floor+scan"}) {
+      assertThat(run("library", "--modes=" + mode)).as(mode).isEqualTo(2);
+    }
+    assertThat(err.toString())
+        .contains("'paxos' is no mode", "rocksdb-alone")
+        .contains("sqlite0: the count must be 1 to 1000", "heap1001: the count")
+        .contains("reads3: only groups, floor, heap, sqlite and rocksdb take a count")
+        .contains("floor+scan: only heap, sqlite and rocksdb take +preset and +scan");
+  }
+
+  @Test
+  void serviceHasTheBaselineOfEachOfItsModes() {
+    List<Variant> service = Variant.parseAll("service");
+
+    assertThat(service.stream().flatMap(variant -> variant.baseline().stream()))
+        .hasSize(10)
+        .isSubsetOf(service);
+  }
+
+  @Test
+  @Tag("e2e")
+  @Timeout(600)
+  void aWholeServiceIsComparedWithItsBaselines() {
+    int status =
+        run(
+            "library",
+            "--dir=" + directory,
+            "--modes=sqlite2+preset,sqlite2+preset+scan,sqlite-alone,rocksdb-alone,floor4",
+            "--outstanding=8",
+            "--seconds=1",
+            "--warm-up=0",
+            "--jit-warm-up=1",
+            "--rounds=1",
+            "--json");
+
+    assertThat(status).as(err.toString()).isZero();
+    assertThat(out.toString().lines().filter(line -> line.contains("ops/s")))
+        .hasSize(7)
+        .allMatch(line -> line.matches(".*\"(median\":[1-9]|ratio\":[0-9]).*"))
+        .anyMatch(line -> line.matches(".*\"sqlite2.preset\".*\"against\":\"sqlite-alone\".*"))
+        .anyMatch(line -> line.matches(".*scan\".*\"against\":\"sqlite2.preset\".*"));
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 /** Three members without a service, each a process on this machine. */
 public final class LibraryCluster implements AutoCloseable {
   private static final int MEMBERS = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Duration GRACE = Duration.ofSeconds(5);
   private static final Duration PAUSE = Duration.ofMillis(100);
 
@@ -28,7 +28,7 @@ public final class LibraryCluster implements AutoCloseable {
 
   /** Starts them, with the options of this JVM. */
   public LibraryCluster(Path directory) throws IOException {
-    this(directory, new MemberSetup(Mode.LEADER, 1, 1, false));
+    this(directory, new MemberSetup(Variant.of(Mode.LEADER), 1, 1, false));
   }
 
   /** The same with another setup. */
@@ -76,13 +76,16 @@ public final class LibraryCluster implements AutoCloseable {
   /** One run, on whichever member leads; waits until one does. */
   public Measurement run(int outstanding, int payloadBytes, Duration time)
       throws IOException, InterruptedException {
-    return run(Mode.LEADER, outstanding, payloadBytes, time);
+    return run(Variant.of(Mode.LEADER), outstanding, payloadBytes, time);
   }
 
   /** One run, on the first member that takes a load of this mode. */
-  public Measurement run(Mode mode, int outstanding, int payloadBytes, Duration time)
+  public Measurement run(Variant variant, int outstanding, int payloadBytes, Duration time)
       throws IOException, InterruptedException {
-    String question = LoadProtocol.question(mode, outstanding, payloadBytes, time);
+    String question = LoadProtocol.question(variant, outstanding, payloadBytes, time);
+    if (variant.mode().isDatabaseAlone()) {
+      return runOnAll(question, time);
+    }
     for (long tries = PATIENCE.toMillis() / PAUSE.toMillis(); tries > 0; tries--) {
       for (int i = firstLoaded; i < members.size(); i++) {
         double before = cpu.cpuSeconds();
@@ -95,6 +98,19 @@ public final class LibraryCluster implements AutoCloseable {
       Thread.sleep(PAUSE.toMillis());
     }
     throw new BenchException("no member leads for " + PATIENCE.toSeconds() + " seconds");
+  }
+
+  /** The median member's figures while all take the load, as all replicas apply a command. */
+  private Measurement runOnAll(String question, Duration time) throws IOException {
+    double before = cpu.cpuSeconds();
+    members.forEach(member -> member.send(question));
+    List<String> answers = new ArrayList<>();
+    for (MemberJvm member : members) {
+      answers.add(member.answer());
+    }
+    double used = cpu.cpuSeconds() - before;
+    return Measurement.median(
+        answers.stream().map(answer -> LoadProtocol.measurement(answer, time, used)).toList());
   }
 
   /** Ends them. SIGTERM comes first, so that a member can free its shared memory. */

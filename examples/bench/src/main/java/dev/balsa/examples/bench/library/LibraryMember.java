@@ -5,17 +5,17 @@ import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
-import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A member without a service, as a process of its own. It speaks {@link LoadProtocol}. */
+/** A member in any mode, as a process of its own. It speaks {@link LoadProtocol}. */
 final class LibraryMember {
   private LibraryMember() {}
 
@@ -28,24 +28,35 @@ final class LibraryMember {
     LoadProtocol.serve(() -> start(arguments));
   }
 
-  private static Proposer start(String[] arguments) throws IOException {
+  private static Proposer start(String[] arguments) throws Exception {
     long self = Long.parseLong(arguments[0]);
     Members members = Members.of(Arrays.copyOfRange(arguments, 2, arguments.length));
     MemberSetup setup = MemberSetup.ofThisJvm();
+    Path directory = Path.of(arguments[1]);
+    if (setup.mode().isDatabaseAlone()) {
+      return new DatabaseAlone(setup.mode(), directory);
+    }
+    if (setup.mode() == Mode.FLOOR) {
+      return FloorHost.start(self, members, setup.groups(), directory);
+    }
     if (setup.mode() == Mode.REMOTE) {
       if (!members.addresses().containsKey(self)) {
         return new RemoteProposer(members);
       }
       members = RemoteProposer.withClientAddresses(members);
     }
-    RaftHost host =
+    RaftHostBuilder builder =
         RaftHost.builder()
             .self(self)
-            .storage(Wal.in(Path.of(arguments[1])))
+            .storage(Wal.in(directory.resolve("wal")))
+            .machineDirectory(directory.resolve("machines"))
             .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
             .options(options -> options.applyOnLoop(setup.applyOnLoop()))
-            .bootstrap(members, "bench")
-            .start();
+            .bootstrap(members, "bench");
+    RaftHost host = (setup.variant().hasPreset() ? builder.preset() : builder).start();
+    if (setup.mode().isSharded()) {
+      return new ShardsProposer(host, members, setup);
+    }
     if (setup.mode() == Mode.REMOTE) {
       return RemoteProposer.serve(host, members);
     }
@@ -53,7 +64,7 @@ final class LibraryMember {
       return new SessionProposer(host, setup.sessions());
     }
     List<RaftNode<Void>> nodes = new ArrayList<>();
-    for (int id = 1; id <= (setup.mode() == Mode.GROUPS ? setup.groups() : 1); id++) {
+    for (int id = 1; id <= setup.groups(); id++) {
       nodes.add(host.group(id, new Nothing()));
     }
     if (setup.mode() == Mode.LEASE_READS) {

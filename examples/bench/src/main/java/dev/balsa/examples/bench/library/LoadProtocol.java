@@ -9,6 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -34,25 +37,36 @@ public final class LoadProtocol {
         answers.println(measure(member, line.split(" ", -1)));
       }
     } catch (Throwable e) {
-      e.printStackTrace(System.err);
-      System.err.println(e); // last in the log, which is what the benchmark reports
-      System.exit(1);
+      exit(e);
     }
     System.exit(0);
   }
 
-  static String question(Mode mode, int outstanding, int payloadBytes, Duration time) {
-    return outstanding + " " + payloadBytes + " " + time.toMillis() + " " + mode.name();
+  static void exit(Throwable failure) {
+    failure.printStackTrace(System.err);
+    System.err.println(failure); // last in the log, which is what the benchmark reports
+    System.exit(1);
+  }
+
+  static String question(Variant variant, int outstanding, int payloadBytes, Duration time) {
+    return outstanding + " " + payloadBytes + " " + time.toMillis() + " " + variant;
   }
 
   private static String measure(Proposer member, String[] question) throws InterruptedException {
-    var request = member.request(Mode.valueOf(question[3]));
+    Variant variant = Variant.parse(question[3]);
+    var request = member.request(variant.mode());
     if (request == null) {
       return FOLLOWS;
     }
+    Duration time = Duration.ofMillis(Long.parseLong(question[2]));
+    CompletableFuture<?> scans =
+        variant.hasScan()
+            ? eachSecond(member.scan(), time)
+            : CompletableFuture.completedFuture(true);
     Measurement measured =
         new ProposalLoad(request, Integer.parseInt(question[1]))
-            .run(Integer.parseInt(question[0]), Duration.ofMillis(Long.parseLong(question[2])));
+            .run(Integer.parseInt(question[0]), time);
+    scans.join();
     return String.format(
         Locale.ROOT,
         "%f %f %f %d",
@@ -60,6 +74,15 @@ public final class LoadProtocol {
         measured.p50Micros(),
         measured.p99Micros(),
         measured.errors());
+  }
+
+  /** Starts the task a quarter into each second, so that it ends within that second. */
+  private static CompletableFuture<?> eachSecond(Runnable task, Duration time) {
+    return CompletableFuture.allOf(
+        LongStream.iterate(250, millis -> millis < time.toMillis(), millis -> millis + 1000)
+            .mapToObj(millis -> CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS))
+            .map(later -> CompletableFuture.runAsync(task, later))
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /**

@@ -6,18 +6,30 @@ import org.jspecify.annotations.NullMarked;
 
 /** How Balsa's members are set up. It reaches their JVMs as system properties. */
 @NullMarked
-public record MemberSetup(Mode mode, int groups, int sessions, boolean applyOnLoop) {
+public record MemberSetup(Variant variant, int defaultGroups, int sessions, boolean applyOnLoop) {
+  Mode mode() {
+    return variant.mode();
+  }
+
+  /** The number of groups or shards that take the load. */
+  int groups() {
+    if (variant.count() > 0) {
+      return variant.count();
+    }
+    return mode() == Mode.GROUPS || mode() == Mode.FLOOR ? defaultGroups : 1;
+  }
+
   List<String> javaOptions() {
     return List.of(
-        "-Dbench.mode=" + mode.name(),
-        "-Dbench.groups=" + groups,
+        "-Dbench.mode=" + variant,
+        "-Dbench.groups=" + defaultGroups,
         "-Dbench.sessions=" + sessions,
         "-Dbench.applyOnLoop=" + applyOnLoop);
   }
 
   static MemberSetup ofThisJvm() {
     return new MemberSetup(
-        Mode.valueOf(System.getProperty("bench.mode", "LEADER")),
+        Variant.parse(System.getProperty("bench.mode", "leader")),
         Integer.getInteger("bench.groups", 1),
         Integer.getInteger("bench.sessions", 1),
         Boolean.getBoolean("bench.applyOnLoop"));

@@ -24,7 +24,27 @@ public enum Mode {
   /** Proposes typed commands from a fourth process, through one remote client. */
   REMOTE,
   /** Writes and syncs one payload at a time, without Raft: the floor of a command's latency. */
-  FDATASYNC;
+  FDATASYNC,
+  /** Sends upserts through a remote client in one member's process, to shards in memory. */
+  HEAP,
+  /** The same with a SQLite database for each shard. */
+  SQLITE,
+  /** The same with a RocksDB database for each shard. */
+  ROCKSDB,
+  /** Makes those upserts on SQLite without Raft, in three processes at once. */
+  SQLITE_ALONE,
+  /** The same on RocksDB. */
+  ROCKSDB_ALONE,
+  /** Does only the I/O and the thread handoffs of {@link #GROUPS}: the machine's limit. */
+  FLOOR;
+
+  boolean isSharded() {
+    return this == HEAP || this == SQLITE || this == ROCKSDB;
+  }
+
+  boolean isDatabaseAlone() {
+    return this == SQLITE_ALONE || this == ROCKSDB_ALONE;
+  }
 
   /** The mode whose members also serve this one. */
   public Mode members() {

@@ -18,7 +18,7 @@ import org.HdrHistogram.Histogram;
  * follows. For one run.
  */
 final class ProposalLoad {
-  private static final Duration DRAIN = Duration.ofSeconds(30);
+  private static final Duration DRAIN = Duration.ofSeconds(60);
 
   /**
    * Whether threads wait for the requests. Otherwise each request is made by a callback of the
@@ -53,6 +53,7 @@ final class ProposalLoad {
       }
     }
     Thread.sleep(time.toMillis());
+    awaitFirstResult();
     isOver = true;
     double seconds = (System.nanoTime() - begin) / 1e9;
     if (!open.await(DRAIN.toSeconds(), TimeUnit.SECONDS)) {
@@ -60,6 +61,14 @@ final class ProposalLoad {
           open.getCount() + " commands have not ended " + DRAIN.toSeconds() + " s after the load");
     }
     return Measurement.of(latencies, seconds, errors.get(), Double.NaN, Double.NaN);
+  }
+
+  /** Prolongs a run that a stall has left without any result: it would have no latency. */
+  private void awaitFirstResult() throws InterruptedException {
+    long deadline = System.nanoTime() + DRAIN.toNanos();
+    while (latencies.getTotalCount() + errors.get() == 0 && System.nanoTime() - deadline < 0) {
+      Thread.sleep(10);
+    }
   }
 
   private void callAndWait() {

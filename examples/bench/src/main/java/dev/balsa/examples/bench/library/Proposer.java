@@ -22,4 +22,9 @@ public interface Proposer {
   default @Nullable Function<byte[], CompletableFuture<?>> request(Mode mode) {
     return isLeader() ? this::propose : null;
   }
+
+  /** Prepares a slow query that shares no data with the load. Running it waits for its answer. */
+  default Runnable scan() {
+    throw new UnsupportedOperationException("this member has no shards");
+  }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 /** Sends typed commands through a remote client. Each member serves it one port above its own. */
 @NullMarked
 final class RemoteProposer implements Proposer {
-  private static final Protocol<byte[], Long, Long, Long> PROTOCOL =
+  static final Protocol<byte[], Long, Long, Long> PROTOCOL =
       new Protocol<>(Codec.BYTES, Codec.LONG, Codec.LONG, Codec.LONG);
 
   /** The most that a load may keep outstanding. */
@@ -27,8 +27,13 @@ final class RemoteProposer implements Proposer {
   private final RemoteClient<byte[], Long, Long, Long> client;
 
   RemoteProposer(Members members) {
-    client =
-        RemoteClient.builder(clientAddress(members, 1)).maxRequests(MAX_REQUESTS).build(PROTOCOL);
+    client = client(members);
+  }
+
+  static RemoteClient<byte[], Long, Long, Long> client(Members members) {
+    return RemoteClient.builder(clientAddress(members, 1))
+        .maxRequests(MAX_REQUESTS)
+        .build(PROTOCOL);
   }
 
   static Members withClientAddresses(Members members) {
@@ -39,7 +44,7 @@ final class RemoteProposer implements Proposer {
     return result;
   }
 
-  private static String clientAddress(Members members, long id) {
+  static String clientAddress(Members members, long id) {
     String[] peer = Objects.requireNonNull(members.addresses().get(id)).split(":", -1);
     return peer[0] + ":" + (Integer.parseInt(peer[1]) + 1);
   }

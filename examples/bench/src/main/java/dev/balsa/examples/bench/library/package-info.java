@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Benchmark of three processes that run the library without a service. */
+/** Benchmark of three processes that run the library with or without a service. */
 package dev.balsa.examples.bench.library;
