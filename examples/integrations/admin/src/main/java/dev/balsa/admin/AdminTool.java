@@ -54,13 +54,17 @@ public final class AdminTool {
   @Mixin final Endpoints endpoints = new Endpoints();
   @Mixin final Terminal terminal;
 
+  @SuppressWarnings("NullAway.Init") // set by picocli
+  @CommandLine.Spec
+  private CommandLine.Model.CommandSpec spec;
+
   @Option(
-      names = "--timeout",
-      paramLabel = "SECONDS",
+      names = {"-t", "--timeout"},
+      paramLabel = "DURATION",
       scope = ScopeType.INHERIT,
       description =
-          "How long to wait for a call, and to retry it; 30 by default. A running move, resize, drain, check, replacement or recovery has no limit.")
-  int timeoutSeconds = 30;
+          "How long to wait for a call, and to retry it, such as 10s or 2m; 30s by default. A running move, resize, drain, check, replacement or recovery has no limit.")
+  Duration timeout = Duration.ofSeconds(30);
 
   @Option(
       names = {"-h", "--help"},
@@ -72,9 +76,10 @@ public final class AdminTool {
   /** The option of the commands that can concern one group. */
   static final class Group {
     @Option(
-        names = "--group",
+        names = {"-g", "--group"},
+        converter = Syntax.GroupId.class,
         paramLabel = "ID",
-        description = "A group or shard. Not needed if the service has only one.")
+        description = "A group, a shard or 'catalog'. Not needed if the service has only one.")
     long id;
   }
 
@@ -95,7 +100,7 @@ public final class AdminTool {
   static int run(BufferedReader in, PrintWriter out, PrintWriter err, String... arguments) {
     AdminTool tool = new AdminTool(new Terminal(in, out, err));
     try {
-      return new CommandLine(tool)
+      return Syntax.configure(new CommandLine(tool))
           .setOut(out)
           .setErr(err)
           .setExpandAtFiles(false)
@@ -128,11 +133,11 @@ public final class AdminTool {
   }
 
   private Calls survey(long group) throws InterruptedException {
-    if (timeoutSeconds < 1) {
+    if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException(
-          "--timeout must be at least 1 second, but is " + timeoutSeconds);
+          "--timeout must be more than 0, but is " + timeout.toSeconds() + "s");
     }
-    Calls calls = new Calls(endpoints, group, Duration.ofSeconds(timeoutSeconds));
+    Calls calls = new Calls(endpoints, group, timeout);
     Survey survey = calls.survey();
     survey
         .silent()
@@ -178,6 +183,12 @@ public final class AdminTool {
 
   private static boolean meansHosts(Calls calls, Group group) {
     return group.id == 0 && calls.survey().newest().getSharded();
+  }
+
+  @Command(description = "Show the help of the tool, or of one command.")
+  void help(@Parameters(paramLabel = "COMMAND", defaultValue = "") String command) {
+    CommandLine tool = spec.commandLine();
+    tool.getSubcommands().getOrDefault(command, tool).usage(tool.getOut());
   }
 
   @Command(description = "List the hosts.")
@@ -265,8 +276,8 @@ public final class AdminTool {
         AddRequest.newBuilder()
             .setGroup(group.id)
             .setMember(id)
-            .setPeerAddress(address)
-            .setClientAddress(clientAddress)
+            .setPeerAddress(address.strip())
+            .setClientAddress(clientAddress.strip())
             .build();
     Calls calls = connect(group.id);
     if (meansHosts(calls, group)) {
@@ -310,6 +321,7 @@ public final class AdminTool {
               names = "--hosts",
               required = true,
               split = ",",
+              preprocessor = Syntax.Items.class,
               paramLabel = "HOST",
               description = "Where its replicas go.")
           List<Long> hosts)

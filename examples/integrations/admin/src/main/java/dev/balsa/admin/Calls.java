@@ -152,7 +152,9 @@ final class Calls {
   }
 
   private AdminFutureStub timed(Survey.Host host) {
-    return endpoints.stub(host.address()).withDeadlineAfter(timeout.toSeconds(), TimeUnit.SECONDS);
+    return endpoints
+        .stub(host.address())
+        .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   private <T> T retry(boolean isRepeatable, Attempt<T> attempt) throws InterruptedException {

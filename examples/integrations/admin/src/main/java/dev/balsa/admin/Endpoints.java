@@ -27,11 +27,12 @@ import picocli.CommandLine.ScopeType;
 @NullMarked
 final class Endpoints {
   private static final Pattern ADDRESS =
-      Pattern.compile("(?:\\[([0-9a-fA-F:.]+)]|([\\w.-]+)):(\\d{1,5})");
+      Pattern.compile("(?i)(?:https?://|grpc://)?(?:\\[([0-9a-f:.]+)]|([\\w.-]+)):(\\d{1,5})/?");
 
   @Option(
-      names = "--endpoints",
+      names = {"-e", "--endpoints", "--endpoint"},
       split = ",",
+      preprocessor = Syntax.Items.class,
       paramLabel = "HOST:PORT",
       scope = ScopeType.INHERIT,
       description = "Remote ports of one or more hosts; the others are discovered.")
@@ -84,6 +85,12 @@ final class Endpoints {
     if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
       throw new IllegalArgumentException(
           "an endpoint must be HOST:PORT with a port up to 65535, but is '" + address + "'");
+    }
+    if (address.regionMatches(true, 0, "https:", 0, 6)
+        && address.contains("//")
+        && authorities == null) {
+      throw new IllegalArgumentException(
+          address + " asks for TLS; pass --cacert, --cert and --key");
     }
     String host = parts.group(1) != null ? parts.group(1) : parts.group(2);
     return secure(NettyChannelBuilder.forAddress(host, Integer.parseInt(parts.group(3))), host)

@@ -29,7 +29,9 @@ final class PlacementCommands {
 
   /** Prints its plan, and carries it out once that is confirmed. */
   abstract static class Planned extends ReplicaCommands.Subcommand {
-    @Option(names = "--dry-run", description = "Show the plan, and change nothing.")
+    @Option(
+        names = {"-n", "--dry-run"},
+        description = "Show the plan, and change nothing.")
     boolean isDryRun;
 
     boolean isConfirmed(Table plan, List<String> warnings, String consequence) throws IOException {
@@ -56,15 +58,15 @@ final class PlacementCommands {
             "this service has one group and no shards; use add and remove, or 'wal force-membership' after a lost quorum");
       }
       try {
-        return name.equals("catalog") ? survey.newest().getMainGroup() : Long.parseLong(name);
-      } catch (NumberFormatException e) {
+        return Syntax.isCatalog(name) ? survey.newest().getMainGroup() : Syntax.number(name);
+      } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException(
             "SHARD must be a shard's id or 'catalog', but is '" + name + "'", e);
       }
     }
 
     String subject() {
-      return name.equals("catalog") ? "the catalog" : "shard " + name;
+      return Syntax.isCatalog(name) ? "the catalog" : "shard " + name;
     }
   }
 
@@ -121,6 +123,7 @@ final class PlacementCommands {
         names = "--hosts",
         required = true,
         split = ",",
+        preprocessor = Syntax.Items.class,
         paramLabel = "HOST",
         description = "All of them, afterwards.")
     Set<Long> hosts = new TreeSet<>();

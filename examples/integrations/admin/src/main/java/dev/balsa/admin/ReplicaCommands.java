@@ -125,6 +125,7 @@ final class ReplicaCommands {
     @Option(
         names = "--without",
         split = ",",
+        preprocessor = Syntax.Items.class,
         paramLabel = "MEMBER",
         description =
             "Members that are down or have applied the command. Their state may be replaced.")

@@ -15,12 +15,15 @@ import picocli.CommandLine.ScopeType;
 @NullMarked
 final class Terminal {
   @Option(
-      names = "--json",
+      names = {"-j", "--json"},
       scope = ScopeType.INHERIT,
       description = "Print the result as a JSON array of objects.")
   private boolean isJson;
 
-  @Option(names = "--yes", scope = ScopeType.INHERIT, description = "Do not ask for confirmation.")
+  @Option(
+      names = {"-y", "--yes"},
+      scope = ScopeType.INHERIT,
+      description = "Do not ask for confirmation.")
   private boolean isConfirmed;
 
   private final BufferedReader in;
@@ -83,7 +86,7 @@ final class Terminal {
     }
   }
 
-  /** Anything but "yes" refuses, the end of the input too. */
+  /** Anything but "yes" or "y" refuses, the end of the input too. */
   void confirm(String consequence) throws IOException {
     if (isConfirmed) {
       return;
@@ -91,7 +94,7 @@ final class Terminal {
     err.print("This " + consequence + ". Type yes to continue: ");
     err.flush();
     String answer = in.readLine();
-    if (answer == null || !answer.strip().equals("yes")) {
+    if (answer == null || !answer.strip().matches("(?i)y|yes")) {
       throw new AdminException("not confirmed, so nothing was changed; type yes, or pass --yes");
     }
   }

@@ -18,12 +18,12 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
@@ -39,9 +39,9 @@ import org.springframework.util.function.SingletonSupplier;
  */
 @NullMarked
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
-@ConditionalOnProperty(name = "balsa.enabled", matchIfMissing = true)
+@Conditional(Switch.Enabled.class)
 @EnableConfigurationProperties(BalsaProperties.class)
-@Import({Boot3Health.class, Boot4Health.class})
+@Import({PropertySyntax.class, Boot3Health.class, Boot4Health.class})
 public final class BalsaAutoConfiguration {
   BalsaAutoConfiguration() {}
 
@@ -58,9 +58,6 @@ public final class BalsaAutoConfiguration {
       ObjectProvider<SslBundles> bundles,
       List<BalsaCustomizer> customizers) {
     PropertyNames.check(environment);
-    // The condition above reads only "false" as off, but the binder also reads "no", "off" and "0"
-    // so.
-    require(properties.enabled(), "balsa.enabled", "must be exactly true or false");
     int services = groups.size() + sharded.size();
     require(
         services == 1,
@@ -90,7 +87,7 @@ public final class BalsaAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean(ApplicationAvailability.class)
-  @ConditionalOnProperty(name = "balsa.probes", matchIfMissing = true)
+  @Conditional(Switch.Probes.class)
   ApplicationAvailabilityBean applicationAvailability(ObjectProvider<HostHealth> health) {
     return new HostAvailability(SingletonSupplier.of(() -> health.getObject())::obtain);
   }

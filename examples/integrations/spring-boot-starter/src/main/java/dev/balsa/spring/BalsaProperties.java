@@ -21,7 +21,8 @@ import org.springframework.util.unit.DataSize;
  * @param enabled Whether to start Balsa.
  * @param id This member's id, 1 or more. Required.
  * @param dataDir Directory for the log and the databases. Required.
- * @param members Founding members, each as id=host:port; the same text on all of them.
+ * @param members Founding members, each as id=host:port, or a map from id to host:port; the same
+ *     text on all of them.
  * @param clusterToken Distinguishes clusters that have the same founding members.
  * @param preset Whether to turn on what a new service should use: strict mode, repair, all founders
  *     for the first election, an apply pool and the periodic state check.
@@ -57,8 +58,8 @@ record BalsaProperties(
   BalsaProperties {
     dataDir = stripped(dataDir);
     clusterToken = stripped(clusterToken);
-    members = stripped(members);
-    join = stripped(join);
+    members = PropertySyntax.addresses(members);
+    join = PropertySyntax.addresses(join);
   }
 
   /**
@@ -77,8 +78,8 @@ record BalsaProperties(
       @DefaultValue("8MB") DataSize maxFrameBytes,
       @DefaultValue("1") int eventLoopThreads) {
     Peer {
-      bind = stripped(bind);
-      sslBundle = stripped(sslBundle);
+      bind = PropertySyntax.unquoted(bind);
+      sslBundle = PropertySyntax.unquoted(sslBundle);
     }
 
     TransportOptions limit(TransportOptions options) {
@@ -112,9 +113,9 @@ record BalsaProperties(
       @DefaultValue("1024") int maxConnections,
       @DefaultValue("8192") int maxRequests) {
     Remote {
-      bind = stripped(bind);
-      advertise = stripped(advertise);
-      sslBundle = stripped(sslBundle);
+      bind = PropertySyntax.unquoted(bind);
+      advertise = PropertySyntax.unquoted(advertise);
+      sslBundle = PropertySyntax.unquoted(sslBundle);
       admins = stripped(admins);
     }
 

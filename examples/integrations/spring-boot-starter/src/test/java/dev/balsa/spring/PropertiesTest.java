@@ -39,7 +39,7 @@ class PropertiesTest extends Applications {
         "balsa.idd=1|[balsa.idd] were left unbound",
         "balsa.node.tik=1s|[balsa.node.tik] were left unbound",
         "balsa.node.tick=soon|balsa.node.tick",
-        "balsa.enabled=no|balsa.enabled: must be exactly",
+        "balsa.enabled=maybe|balsa.enabled: 'maybe' is neither",
         "balsa.id=|balsa.id",
         "balsa.id=0|balsa.id: must be 1 or more",
         "balsa.id=4|balsa.id: 4 is not in balsa.members",
@@ -122,6 +122,10 @@ class PropertiesTest extends Applications {
   void needsAServiceUnlessDisabled() throws Exception {
     assertRefused(Bare.class, "GroupService or ShardedService, but found 0");
     assertThat(start(OneGroup.class, "balsa.enabled=false").getBeanNamesForType(RaftHost.class))
+        .isEmpty();
+    assertThat(start(OneGroup.class, "balsa.enabled=No ").getBeanNamesForType(RaftHost.class))
+        .isEmpty();
+    assertThat(start(Bare.class, "balsa.enabled=off").getBeanNamesForType(RaftHost.class))
         .isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
