@@ -10,7 +10,6 @@ import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -41,15 +41,19 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** How many attempt timeouts one request may take on a host that answers others. */
   private static final int STUCK_TIMEOUTS = 3;
 
+  private static final Duration UNUSED = Duration.ofSeconds(1);
+  private static final Duration UNUSED_AFTER_SUCCESS = Duration.ofMinutes(1);
+
   private record Attempt(PendingCall call, Consumer<Response> done) {}
 
   private record Sent(Attempt attempt, long nanos) {}
 
-  private final String address;
+  final String address;
+  private final Liveness liveness = new Liveness();
   private final Hosts hosts;
   private final Queue<Attempt> unsent = new ArrayDeque<>();
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
-  final long startNanos = System.nanoTime();
+  private final long startNanos = System.nanoTime();
   private @Nullable ManagedChannel channel;
   private @Nullable StreamObserver<RequestBatch> out;
 
@@ -59,6 +63,8 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private long lastId;
   private long sentBytes;
   private long receivedNanos = startNanos;
+  private long usedNanos = startNanos;
+  private boolean hasSucceeded;
   private boolean isClosed;
 
   Connection(String address, Hosts hosts) {
@@ -66,14 +72,15 @@ final class Connection implements StreamObserver<ResponseBatch> {
     this.hosts = hosts;
   }
 
-  void open(ChannelCredentials credentials) {
+  void open(Supplier<ChannelCredentials> credentials) {
     try {
       InetSocketAddress target = Wire.address(address);
       // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
-          NettyChannelBuilder.forAddress(target.getHostString(), target.getPort(), credentials)
+          NettyChannelBuilder.forAddress(
+                  target.getHostString(), target.getPort(), credentials.get())
               .eventLoopGroup(hosts.loop)
-              .channelType(NioSocketChannel.class)
+              .channelFactory(liveness::newSocket)
               .directExecutor()
               .disableRetry()
               .disableServiceConfigLookUp()
@@ -162,14 +169,27 @@ final class Connection implements StreamObserver<ResponseBatch> {
       Sent answered = sent.remove(response.getId());
       if (answered != null) {
         sentBytes -= answered.attempt().call().payloadBytes();
+        if (!response.hasFailure()) {
+          onSuccess();
+        }
         answered.attempt().done().accept(response);
       }
     }
     if (maxMessageBytes == 0) {
       maxMessageBytes = batch.getMaxMessageBytes();
+      usedNanos = receivedNanos;
+      hosts.onReady(this);
     }
     if (canSend()) {
       Wire.post(hosts.loop, this::flush);
+    }
+  }
+
+  private void onSuccess() {
+    usedNanos = receivedNanos;
+    if (!hasSucceeded) {
+      hasSucceeded = true;
+      hosts.onFirstSuccess(this);
     }
   }
 
@@ -218,12 +238,51 @@ final class Connection implements StreamObserver<ResponseBatch> {
     }
   }
 
+  /** Called at each tick. Leaves a host that is stopped or cut off, but not one that is slow. */
+  void checkAlive(Duration pingTimeout) {
+    if (!isReady()) {
+      return;
+    }
+    if (liveness.tick(!sent.isEmpty())) {
+      hosts.onQuiet(this);
+    }
+    // A call that has met silence before waits longer, so that it ends even on a very slow link.
+    int silences = sent.isEmpty() ? 0 : sent.values().iterator().next().attempt().call().silences;
+    Duration patience = pingTimeout.multipliedBy(1L << Math.min(silences, 10));
+    if (liveness.isOverdue(patience, sentBytes)) {
+      sent.values().forEach(each -> each.attempt().call().silences++);
+      close("no answer to a ping within pingTimeout=" + pingTimeout.toMillis() + " ms");
+    }
+  }
+
+  void ping() {
+    if (isReady()) {
+      liveness.ping(Objects.requireNonNull(channel));
+    }
+  }
+
+  /** Whether nothing is in flight, and no request has succeeded for a while. */
+  boolean isUnused() {
+    Duration limit = hasSucceeded ? UNUSED_AFTER_SUCCESS : UNUSED;
+    return sent.isEmpty() && unsent.isEmpty() && System.nanoTime() - usedNanos > limit.toNanos();
+  }
+
+  /** Closes a connection that is not needed. */
+  void discard() {
+    close("the connection is not needed", false);
+  }
+
   void close(String why) {
+    close(why, true);
+  }
+
+  private void close(String why, boolean isProblem) {
     if (isClosed) {
       return;
     }
     String detail = address + ": " + why;
     isClosed = true;
+    hosts.onClosed(this, isProblem ? detail : null);
     if (channel != null) {
       channel.shutdownNow();
     }

@@ -7,36 +7,59 @@ import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hosts that a client knows, with at most one connection to each. It belongs to the client's
- * loop.
+ * The addresses that a client knows, and its connections to them. It belongs to the client's loop.
  */
 @NullMarked
 final class Hosts {
-  private static final Duration RECONNECT_PAUSE = Duration.ofSeconds(5);
+  /** How long a new connection is awaited before another is tried as well. */
+  static final Duration DIAL_HEAD_START = Duration.ofMillis(250);
+
+  /** After this long, a proxy's backend may be stopped, so the proxy is dialed again as well. */
+  private static final long REDIAL_MILLIS = 500;
+
+  /** The pause between attempts to reach a leader while another host serves. */
+  private static final long PROBE_MILLIS = 5000;
 
   final EventLoop loop;
   private final List<String> seeds;
-  private final @Nullable ChannelCredentials tls;
+  private final @Nullable Supplier<ChannelCredentials> tls;
   private final boolean isPlaintext;
-  private final Map<String, Connection> connections = new HashMap<>();
+  private final boolean discovers;
+  private final Map<String, Endpoint> endpoints = new LinkedHashMap<>();
+  private final List<Runnable> waiters = new ArrayList<>();
   private List<String> known;
-  private long foundingId;
 
-  Hosts(List<String> seeds, @Nullable ChannelCredentials tls, boolean isPlaintext) {
+  /** The seeds that are not exactly one host's own address, and so may lead to any host. */
+  private List<String> proxies;
+
+  private long foundingId;
+  private @Nullable String lastProblem;
+  private boolean isClosed;
+
+  Hosts(
+      List<String> seeds,
+      @Nullable Supplier<ChannelCredentials> tls,
+      boolean isPlaintext,
+      boolean discovers) {
     seeds.forEach(seed -> check(seed, tls != null, isPlaintext));
     this.seeds = seeds;
     this.known = seeds;
+    this.proxies = seeds;
     this.tls = tls;
     this.isPlaintext = isPlaintext;
+    this.discovers = discovers;
     this.loop = Wire.loops("balsa-remote-client", 1).next();
   }
 
@@ -52,6 +75,9 @@ final class Hosts {
 
   /** An address from a server must pass the same check as a seed. */
   boolean isUsable(String address) {
+    if (!discovers) {
+      return seeds.contains(address);
+    }
     try {
       check(address, tls != null, isPlaintext);
       return true;
@@ -82,51 +108,151 @@ final class Hosts {
         Stream.concat(seeds.stream(), addresses.stream().filter(this::isUsable))
             .distinct()
             .toList();
+    proxies = seeds.stream().filter(seed -> Collections.frequency(addresses, seed) != 1).toList();
   }
 
-  /** Never empty. Connected hosts come first. */
-  List<String> known() {
-    return known.stream().sorted(Comparator.comparing(address -> !isReady(address))).toList();
+  private Endpoint endpoint(String address) {
+    return endpoints.computeIfAbsent(address, any -> new Endpoint());
   }
 
-  private boolean isReady(String address) {
-    Connection connection = connections.get(address);
-    return connection != null && connection.isReady();
+  private List<Connection> connections() {
+    return endpoints.values().stream().flatMap(each -> each.connections.stream()).toList();
   }
 
+  /** The connections on which a host of the cluster has answered. */
+  List<Connection> ready() {
+    return connections().stream().filter(Connection::isReady).toList();
+  }
+
+  /** Begins a new connection. */
   Connection connect(String address) {
-    Connection connection = connections.get(address);
-    if (connection == null || connection.isClosed()) {
-      connection = new Connection(address, this);
-      connections.put(address, connection);
-      connection.open(tls != null ? tls : InsecureChannelCredentials.create());
-    }
+    Endpoint endpoint = endpoint(address);
+    Connection connection = new Connection(address, this);
+    endpoint.connections.add(connection);
+    connection.open(tls != null ? tls : InsecureChannelCredentials::create);
+    endpoint.onDialed();
     return connection;
   }
 
   /**
-   * Whether a host is connected. If not, connects in the background, unless that has just failed.
+   * Connects to the first of these addresses that has no connection, unless another was just
+   * dialed. Returns whether a connection is worth waiting for.
    */
-  boolean probe(String address) {
-    if (!connections.containsKey(address) && known.contains(address)) {
-      connect(address);
+  boolean dialOneOf(List<String> addresses) {
+    if (addresses.stream().map(this::endpoint).anyMatch(Hosts::hasHeadStart)) {
+      return true;
     }
-    return isReady(address);
+    for (String address : addresses) {
+      Endpoint endpoint = endpoint(address);
+      if (endpoint.connections.isEmpty() && endpoint.isPauseOver() && !isClosed) {
+        connect(address);
+        return true;
+      }
+    }
+    return false;
   }
 
-  void expire(Duration attemptTimeout) {
-    List.copyOf(connections.values())
-        .forEach(connection -> connection.closeIfSilent(attemptTimeout, System.nanoTime()));
-    connections
-        .values()
+  /** The same for all known addresses. */
+  boolean dialAny() {
+    return dialOneOf(known);
+  }
+
+  private static boolean hasHeadStart(Endpoint endpoint) {
+    return endpoint.isConnecting() && endpoint.millisSinceDial() < DIAL_HEAD_START.toMillis();
+  }
+
+  /**
+   * Connects again to the proxies that have worked or are slow to answer, however many other
+   * addresses are still untried. Returns whether a connection is worth waiting for.
+   */
+  boolean dialProxies(boolean needsOtherHost) {
+    boolean isDialing = false;
+    for (String address : proxies) {
+      Endpoint proxy = endpoint(address);
+      boolean isDue =
+          proxy.isConnecting()
+              ? proxy.millisSinceDial() >= REDIAL_MILLIS
+              : proxy.hasWorked && proxy.isPauseOver();
+      if (isDue && (needsOtherHost || proxy.ready() == null) && !isClosed) {
+        connect(address);
+      }
+      isDialing |= hasHeadStart(proxy);
+    }
+    return isDialing;
+  }
+
+  /** A working connection to a host, or null. Then it connects in the background now and then. */
+  @Nullable Connection probe(String address) {
+    if (!known.contains(address)) {
+      return null;
+    }
+    Endpoint endpoint = endpoint(address);
+    if (endpoint.connections.isEmpty() && endpoint.millisSinceDial() > PROBE_MILLIS && !isClosed) {
+      connect(address);
+    }
+    return endpoint.ready();
+  }
+
+  /** Runs a task once, when a connection has become ready or has closed, or at the next tick. */
+  void onChange(Runnable task) {
+    waiters.add(task);
+  }
+
+  private void wake() {
+    List<Runnable> tasks = List.copyOf(waiters);
+    waiters.clear();
+    tasks.forEach(Runnable::run);
+  }
+
+  void onReady(Connection connection) {
+    endpoint(connection.address).hasWorked = true;
+    Wire.post(loop, this::wake);
+  }
+
+  void onFirstSuccess(Connection connection) {
+    endpoint(connection.address).onServed();
+  }
+
+  /** Several connections through a proxy can have the same backend, so all are checked together. */
+  void onQuiet(Connection connection) {
+    endpoint(connection.address).connections.forEach(Connection::ping);
+  }
+
+  void onClosed(Connection connection, @Nullable String problem) {
+    endpoint(connection.address).connections.remove(connection);
+    lastProblem = problem != null ? problem : lastProblem;
+    Wire.post(loop, this::wake);
+  }
+
+  /** Why the last connection failed, if none works; otherwise null. */
+  @Nullable String problem() {
+    return ready().isEmpty() ? lastProblem : null;
+  }
+
+  /** The connected addresses, or else those that are being dialed. */
+  String describe() {
+    List<Connection> asked = ready().isEmpty() ? connections() : ready();
+    return asked.stream().map(each -> each.address).distinct().collect(Collectors.joining(", "));
+  }
+
+  void tick(Duration attemptTimeout, Duration pingTimeout) {
+    for (Connection connection : connections()) {
+      connection.closeIfSilent(attemptTimeout, System.nanoTime());
+      connection.checkAlive(pingTimeout);
+    }
+    endpoints.values().forEach(Endpoint::trim);
+    endpoints
+        .entrySet()
         .removeIf(
-            connection ->
-                connection.isClosed()
-                    && System.nanoTime() - connection.startNanos > RECONNECT_PAUSE.toNanos());
+            each ->
+                each.getValue().connections.isEmpty()
+                    && !known.contains(each.getKey())
+                    && each.getValue().millisSinceDial() > PROBE_MILLIS);
+    wake();
   }
 
   void close() {
-    List.copyOf(connections.values())
-        .forEach(connection -> connection.close("the client is closed"));
+    isClosed = true;
+    connections().forEach(connection -> connection.close("the client is closed"));
   }
 }

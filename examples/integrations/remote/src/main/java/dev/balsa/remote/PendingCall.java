@@ -24,8 +24,16 @@ final class PendingCall {
 
   int retries;
 
+  /** How many connections were closed under it for not answering a ping. */
+  int silences;
+
   PendingCall(Request.Builder request) {
     this.request = request;
+  }
+
+  /** Whether it is deduplicated by an idempotency key, and so needs no session. */
+  boolean isKeyed() {
+    return !request.getKey().isEmpty();
   }
 
   int payloadBytes() {

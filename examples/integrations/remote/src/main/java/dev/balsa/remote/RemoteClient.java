@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * through one session per shard, so that a command is applied at most once, and exactly once if its
  * call succeeds. Calls in flight together may run in any order.
  *
- * <p>Futures fail with {@link RemoteRefusedException} if the call had no effect, and otherwise with
- * {@link OutcomeUnknownException}. Cancelling one does not stop its call.
+ * <p>Futures fail with a {@link RaftException}: a {@link RemoteRefusedException} if the call had no
+ * effect, and otherwise an {@link OutcomeUnknownException}. Cancelling one does not stop its call.
  *
  * <p><b>Threads.</b> Safe for any thread; share one. Futures complete on its only thread, a daemon,
  * so their callbacks must not block.
@@ -52,7 +52,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
-  private static final long TICK_MILLIS = 100;
+  static final long TICK_MILLIS = 100;
+
+  private static final int MAX_KEY_CHARS = 255;
 
   /** Beyond this many shards, the routes of those without a session are dropped. */
   private static final int MAX_ROUTES = 65_536;
@@ -65,6 +67,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private final Hosts hosts;
   private final Duration timeout;
   private final Duration attemptTimeout;
+  private final Duration pingTimeout;
   private final int maxRequests;
   private final Semaphore capacity;
   private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -82,17 +85,18 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
             .build();
     this.timeout = builder.timeout;
     this.attemptTimeout = builder.attemptTimeout;
+    this.pingTimeout = builder.pingTimeout;
     this.maxRequests = builder.maxRequests;
     this.capacity = new Semaphore(maxRequests);
-    this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext);
+    this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext, builder.discovers);
     var unused =
         hosts.loop.scheduleWithFixedDelay(
             this::expire, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   /**
-   * Begins to set up a client with the {@code host:port} of one or more servers of one service. It
-   * learns the others from them.
+   * Begins to set up a client with the {@code host:port} of one or more servers of one service, or
+   * of TCP proxies in front of them. It learns the other servers from them.
    */
   public static Builder builder(String... addresses) {
     if (addresses.length == 0) {
@@ -109,11 +113,52 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   /** Applies a command in a shard, and returns its result and log index. */
   public CompletableFuture<Indexed<R>> propose(long shard, C command) {
+    return write(Request.newBuilder().setShard(shard), command);
+  }
+
+  /** Applies a command in the only group, at most once per key. */
+  public CompletableFuture<Indexed<R>> proposeOnce(String key, C command) {
+    return proposeOnce(0, key, command);
+  }
+
+  /**
+   * Applies a command in a shard at most once per key, and needs no session. A repeat, through any
+   * client or a local {@code TypedClient}, returns the first result and index; a different command
+   * with the same key is refused with {@code COMMAND_MISMATCH}. The shard forgets a key after its
+   * time to live, 1 hour by default. An attempt that arrives later than that runs again.
+   *
+   * @param key 1 to 255 characters (by {@link String#length}), such as an HTTP {@code
+   *     Idempotency-Key}. All clients of the shard share the keys, so prefix an untrusted one with
+   *     the caller's identity
+   */
+  public CompletableFuture<Indexed<R>> proposeOnce(long shard, String key, C command) {
+    String problem = problemOf(key);
+    return problem == null
+        ? write(Request.newBuilder().setShard(shard).setKey(key), command)
+        : CompletableFuture.failedFuture(new RemoteRefusedException("INVALID_COMMAND", problem));
+  }
+
+  /** On the wire, an empty key means no deduplication, and all unpaired surrogates are equal. */
+  private static @Nullable String problemOf(@Nullable String key) {
+    if (key == null || key.isEmpty() || key.length() > MAX_KEY_CHARS) {
+      return "the key must have 1 to %s characters, but %s"
+          .formatted(MAX_KEY_CHARS, key == null ? "is null" : "has " + key.length());
+    }
+    for (int i = 0; i < key.length(); ) {
+      int codePoint = key.codePointAt(i);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        return "the key has an unpaired surrogate at index " + i + "; use valid Unicode";
+      }
+      i += Character.charCount(codePoint);
+    }
+    return null;
+  }
+
+  private CompletableFuture<Indexed<R>> write(Request.Builder request, C command) {
     return call(
         "INVALID_COMMAND",
         () ->
-            Request.newBuilder()
-                .setShard(shard)
+            request
                 .setCommand(encode(protocol.commands(), command))
                 .setComponentVersion(protocol.results().newestComponentVersion()),
         response -> new Indexed<>(response.getIndex(), decode(protocol.results(), response)));
@@ -239,7 +284,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   private void expire() {
-    hosts.expire(attemptTimeout);
+    hosts.tick(attemptTimeout, pingTimeout);
     shards.values().forEach(shard -> shard.expire(timeout));
     if (shards.size() > MAX_ROUTES) {
       shards.values().removeIf(ShardCalls::isUnused);
@@ -279,7 +324,9 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   /** The settings of a client. For one thread at a time. */
   public static final class Builder {
     private final List<String> seeds;
-    private @Nullable ChannelCredentials tls;
+    private @Nullable Supplier<ChannelCredentials> tls;
+    private boolean discovers = true;
+    private Duration pingTimeout = Duration.ofSeconds(1);
     private boolean isPlaintext;
     private Duration timeout = Duration.ofSeconds(30);
     private Duration attemptTimeout = Duration.ofSeconds(10);
@@ -291,11 +338,24 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
     /** Uses mutual TLS. A server's certificate must name the host of its address. */
     public Builder tls(KeyManager keys, TrustManager servers) {
+      Objects.requireNonNull(keys, "keys");
+      Objects.requireNonNull(servers, "servers");
+      return reloadingTls(() -> keys, () -> servers);
+    }
+
+    /**
+     * The same with managers that can be replaced while the client runs. Both suppliers are called
+     * for each connection, on the client's thread, and must neither block nor return null.
+     */
+    public Builder reloadingTls(Supplier<KeyManager> keys, Supplier<TrustManager> servers) {
+      Objects.requireNonNull(keys, "keys");
+      Objects.requireNonNull(servers, "servers");
       tls =
-          TlsChannelCredentials.newBuilder()
-              .keyManager(Objects.requireNonNull(keys, "keys"))
-              .trustManager(Objects.requireNonNull(servers, "servers"))
-              .build();
+          () ->
+              TlsChannelCredentials.newBuilder()
+                  .keyManager(Objects.requireNonNull(keys.get(), "the key manager is null"))
+                  .trustManager(Objects.requireNonNull(servers.get(), "the trust manager is null"))
+                  .build();
       return this;
     }
 
@@ -326,6 +386,26 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
      */
     public Builder attemptTimeout(Duration time) {
       attemptTimeout = checked("attemptTimeout", time);
+      return this;
+    }
+
+    /**
+     * How long a host may take to answer a ping before the client uses another; 1 ms to 1 day, by
+     * default 1 s. The client pings when requests are unanswered and it has received nothing for
+     * 0.3 s. It allows 0.1 s more for each 64 KiB of those requests, and twice the time whenever
+     * the same call meets silence again.
+     */
+    public Builder pingTimeout(Duration time) {
+      pingTimeout = checked("pingTimeout", time);
+      return this;
+    }
+
+    /**
+     * Whether the client also connects to the addresses that the servers report; true by default.
+     * Turn it off if all traffic must pass a proxy.
+     */
+    public Builder discovery(boolean isOn) {
+      discovers = isOn;
       return this;
     }
 

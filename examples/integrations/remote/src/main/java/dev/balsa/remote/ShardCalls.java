@@ -63,18 +63,31 @@ final class ShardCalls {
 
   private long lastResultNanos;
   private boolean isOpening;
+
+  /**
+   * Whether a keyed command has passed the check of the records, which a session has at its start.
+   */
+  private boolean areRecordsChecked;
+
   private @Nullable Failure lastFailure;
 
   ShardCalls(long shard, Hosts hosts, Request openSession) {
     this.shard = shard;
     this.openSession = openSession;
     this.hosts = hosts;
-    this.route = new ShardRoute(hosts);
+    this.route = new ShardRoute(hosts, this::send);
   }
 
   void start(PendingCall call) {
     calls.add(call);
-    if (call.request.hasCommand()) {
+    if (call.isKeyed()) {
+      if (!areRecordsChecked) {
+        call.request
+            .setCommandRecords(openSession.getCommandRecords())
+            .setResultRecords(openSession.getResultRecords());
+      }
+      send(call);
+    } else if (call.request.hasCommand()) {
       waiting.add(call);
       sendWaiting();
     } else {
@@ -106,17 +119,20 @@ final class ShardCalls {
     if (call.result.isDone()) {
       return;
     }
+    Connection connection = route.connectionFor(call);
+    if (connection == null) {
+      return;
+    }
     if (isInSession(call)) {
       call.request.setAcknowledged(unacknowledged.first() - 1);
     }
-    String address = route.current();
-    hosts.connect(address).send(call, response -> onResponse(call, address, response));
+    connection.send(call, response -> onResponse(call, connection, response));
   }
 
-  private void onResponse(PendingCall call, String address, Response response) {
+  private void onResponse(PendingCall call, Connection connection, Response response) {
     call.isSent = false;
     if (response.getFailure().getRetryable() && !response.getFailure().getSustainedOverload()) {
-      route.onFailure(address, response.getFailure());
+      route.onFailure(connection, response.getFailure());
     }
     if (call.result.isDone()) {
       return;
@@ -130,6 +146,8 @@ final class ShardCalls {
         session = response.getSession();
       } else if (isInSession(call)) {
         onResultStored(call, response.getValue().size());
+      } else if (call.isKeyed()) {
+        areRecordsChecked = true;
       }
       end(call, response);
     }
@@ -147,12 +165,12 @@ final class ShardCalls {
   private void onFailure(PendingCall call, Failure failure) {
     call.maybeApplied |= failure.getOutcome() != Failure.Outcome.REFUSED;
     if (REJECTED.contains(failure.getReason())) {
-      call.maybeApplied = false; // all attempts had this sequence number
+      call.maybeApplied = false; // all attempts had this key or sequence number
       if (isInSession(call)) {
         onResultStored(call, failure.getSerializedSize());
       }
     }
-    boolean isLost = SESSION_LOST.contains(failure.getReason());
+    boolean isLost = !call.isKeyed() && SESSION_LOST.contains(failure.getReason());
     if (isInSession(call) && (isLost || failure.getReason().equals("DELETED"))) {
       forgetSession();
     }
@@ -165,7 +183,8 @@ final class ShardCalls {
       waiting.add(call);
     } else if (failure.getRetryable() && !isShed) {
       lastFailure = failure;
-      long pause = Math.min(MAX_PAUSE_MILLIS, 5L << Math.min(call.retries++, 10));
+      int doublings = route.isRedirect(failure) ? 0 : Math.min(call.retries++, 10);
+      long pause = Math.min(MAX_PAUSE_MILLIS, 5L << doublings);
       Runnable retry = () -> send(call);
       // Later results may fill the table, and this number keeps them from being acknowledged.
       // Only a command that cannot have run may take a new one.
@@ -224,10 +243,7 @@ final class ShardCalls {
       if (System.nanoTime() - oldest.startNanos < timeout.toNanos()) {
         break;
       }
-      Failure last =
-          lastFailure != null
-              ? lastFailure
-              : Failures.refused("TIMED_OUT", "no response from " + route.current());
+      Failure last = causeOfTimeout();
       end(
           oldest,
           oldest.failed(
@@ -243,6 +259,16 @@ final class ShardCalls {
         && System.nanoTime() - lastResultNanos > IDLE.toNanos()) {
       var unused = closeSession();
     }
+  }
+
+  private Failure causeOfTimeout() {
+    String problem = hosts.problem();
+    if (problem != null) {
+      return Failures.refused("UNREACHABLE", problem);
+    }
+    return lastFailure != null
+        ? lastFailure
+        : Failures.refused("TIMED_OUT", "no response from " + hosts.describe());
   }
 
   boolean isUnused() {

@@ -24,7 +24,7 @@ class ConnectionTest extends RemoteFixture {
   @BeforeEach
   void connect() throws Exception {
     Relay relay = closing(new Relay(single(server -> server).server.port()));
-    hosts = new Hosts(List.of(relay.address()), null, false);
+    hosts = new Hosts(List.of(relay.address()), null, false, true);
     onLoop(() -> connection = hosts.connect(relay.address()));
     send(1).result.get();
     relay.dropsResponses = true;

@@ -16,12 +16,16 @@ final class Relay implements AutoCloseable {
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   volatile boolean dropsResponses;
 
+  /** Where new connections go. */
+  volatile int backendPort;
+
   Relay(int port) throws IOException {
+    backendPort = port;
     background(
         () -> {
           while (true) {
             Socket client = listener.accept();
-            Socket server = new Socket(listener.getInetAddress(), port);
+            Socket server = new Socket(listener.getInetAddress(), backendPort);
             sockets.addAll(List.of(client, server));
             background(() -> client.getInputStream().transferTo(server.getOutputStream()));
             background(
@@ -44,8 +48,20 @@ final class Relay implements AutoCloseable {
     return "127.0.0.1:" + listener.getLocalPort();
   }
 
+  int port() {
+    return listener.getLocalPort();
+  }
+
+  int accepted() {
+    return sockets.size() / 2;
+  }
+
   void cut() throws IOException {
     listener.close();
+    dropConnections();
+  }
+
+  void dropConnections() throws IOException {
     for (Socket socket : sockets) {
       socket.close();
     }

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's connections to one address, and the pace of new ones. A host's own address has at most
+ * one. A proxy's may have several, because each can lead to another host. It belongs to the
+ * client's loop.
+ */
+@NullMarked
+final class Endpoint {
+  private static final long MAX_PAUSE_MILLIS = 500;
+  private static final int MAX_CONNECTING = 4;
+
+  /** Open or connecting, oldest first. */
+  final List<Connection> connections = new ArrayList<>();
+
+  /** Whether a host has ever answered here. */
+  boolean hasWorked;
+
+  /** The connections made since a new one last served a request. */
+  private int attempts;
+
+  private long dialedNanos = System.nanoTime() - TimeUnit.DAYS.toNanos(1);
+
+  @Nullable Connection ready() {
+    for (Connection connection : connections) {
+      if (connection.isReady()) {
+        return connection;
+      }
+    }
+    return null;
+  }
+
+  boolean isConnecting() {
+    return connections.stream().anyMatch(connection -> !connection.isReady());
+  }
+
+  long millisSinceDial() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - dialedNanos);
+  }
+
+  /** The pause doubles slowly, because finding a shard behind a proxy takes a dial per host. */
+  boolean isPauseOver() {
+    return millisSinceDial() >= Math.min(MAX_PAUSE_MILLIS, 10L << Math.min(attempts / 2, 10));
+  }
+
+  void onDialed() {
+    attempts++;
+    dialedNanos = System.nanoTime();
+    List<Connection> connecting = connections.stream().filter(each -> !each.isReady()).toList();
+    if (connecting.size() > MAX_CONNECTING) {
+      connecting.get(1).discard(); // not the oldest, so that a slow handshake can still finish
+    }
+  }
+
+  void onServed() {
+    attempts = 0;
+  }
+
+  /** Closes the connections that no shard needs, but keeps one. */
+  void trim() {
+    for (int i = 0; i < connections.size(); i++) {
+      Connection connection = connections.get(i);
+      if (connection.isUnused()
+          && connections.stream().anyMatch(other -> other != connection && other.isReady())) {
+        connection.discard();
+        return;
+      }
+    }
+  }
+}
