@@ -70,6 +70,24 @@ public final class HostMetrics {
     }
   }
 
+  /** Fills a {@link Histogram}, for a component that lists its metrics as the host does. */
+  public static final class Recorder {
+    private final Meters.Distribution values = new Meters.Distribution();
+
+    /** A recorder without values. */
+    public Recorder() {}
+
+    /** Adds a value, which must not be negative. Safe for any thread. */
+    public void record(long value) {
+      values.record(value);
+    }
+
+    /** A live view of the values. */
+    public Histogram histogram() {
+      return new Histogram(values);
+    }
+  }
+
   /** Turns of the loops that did something. */
   public final Counter turns;
 

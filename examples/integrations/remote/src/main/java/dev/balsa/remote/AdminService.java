@@ -12,6 +12,7 @@ import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.CheckReport;
 import dev.balsa.remote.proto.CreateRequest;
 import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.HaltReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MoveRequest;
@@ -364,6 +365,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   private <T> void serve(
       Action action, long group, StreamObserver<T> out, Supplier<CompletableFuture<T>> operation) {
+    PortMeters meters = MeteredCall.current().connection.meters;
+    meters.adminCalls.increment();
     CompletableFuture<T> result;
     try {
       access.check(Access.caller(), action, groups.resolve(group));
@@ -394,7 +397,9 @@ final class AdminService extends AdminGrpc.AdminImplBase {
                 out.onNext(value);
                 out.onCompleted();
               } else {
-                out.onError(Failures.toStatus(Failures.of(failure)));
+                Failure outcome = Failures.of(failure);
+                meters.onFailure(outcome);
+                out.onError(Failures.toStatus(outcome));
               }
             });
   }

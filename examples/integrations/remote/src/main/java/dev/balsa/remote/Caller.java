@@ -2,9 +2,12 @@
 package dev.balsa.remote;
 
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import javax.naming.InvalidNameException;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.NullMarked;
@@ -24,13 +27,18 @@ public final class Caller {
   private static Optional<String> commonNameOf(X509Certificate certificate) {
     try {
       // Parsed, because another attribute's value can contain "CN=".
-      List<Rdn> names =
-          new LdapName(certificate.getSubjectX500Principal().getName())
-              .getRdns().stream().filter(rdn -> rdn.getType().equalsIgnoreCase("CN")).toList();
-      return names.size() == 1 && names.get(0).getValue() instanceof String name
+      List<Object> names = new ArrayList<>();
+      for (Rdn rdn : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+        // One part can have several values, as in CN=ops+CN=zed.
+        Attribute values = rdn.toAttributes().get("CN");
+        if (values != null) {
+          names.addAll(Collections.list(values.getAll()));
+        }
+      }
+      return names.size() == 1 && names.get(0) instanceof String name
           ? Optional.of(name)
           : Optional.empty();
-    } catch (InvalidNameException e) {
+    } catch (NamingException e) {
       return Optional.empty();
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import com.google.protobuf.UnsafeByteOperations;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Failure;
@@ -10,47 +11,65 @@ import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.netty.channel.EventLoopGroup;
-import io.netty.util.concurrent.EventExecutor;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Authorizes and admits commands and queries. Safe for any thread. */
 @NullMarked
 final class DataService extends DataGrpc.DataImplBase {
+  /**
+   * What each request is charged before it runs. It covers the objects of a small request and of
+   * its response or failure, so those need no charge of their own.
+   */
+  static final int REQUEST_BYTES = 1536;
+
+  private static final int SMALL_PAYLOAD_BYTES = 256;
+
+  /** A running request exists as bytes, decoded, and as a log entry. */
+  private static final int COPIES = 3;
+
   final int maxMessageBytes;
   final LocalGroups groups;
   private final TypedCalls<?, ?, ?, ?, ?> calls;
   private final Access access;
   private final InFlight inFlight;
-  private final EventLoopGroup loops;
 
   DataService(
-      TypedCalls<?, ?, ?, ?, ?> calls,
-      Access access,
-      InFlight inFlight,
-      int maxMessageBytes,
-      EventLoopGroup loops) {
+      TypedCalls<?, ?, ?, ?, ?> calls, Access access, InFlight inFlight, int maxMessageBytes) {
     this.calls = calls;
     this.groups = calls.groups();
     this.access = access;
     this.inFlight = inFlight;
     this.maxMessageBytes = maxMessageBytes;
-    this.loops = loops;
   }
 
   @Override
   public void call(Request request, StreamObserver<Response> out) {
     // Without a handler, a response to a cancelled call throws.
     ((ServerCallStreamObserver<Response>) out).setOnCancelHandler(() -> {});
-    Executor loop = currentLoop();
-    run(Access.caller(), request, response -> Wire.post(loop, () -> finish(out, response.get())));
+    MeteredCall<?, ?> call = MeteredCall.current();
+    MemoryBudget.Account account = call.connection.account;
+    // The stream's own charge ends if the client cancels, but the request goes on.
+    if (!account.tryChargeInput(REQUEST_BYTES)) {
+      call.refuse(account.refusal("the request", REQUEST_BYTES));
+      return;
+    }
+    run(
+        call.connection,
+        Access.caller(),
+        request,
+        System.nanoTime(),
+        exchange -> Wire.post(call.connection.loop(), () -> finish(call, out, exchange)));
   }
 
-  private static void finish(StreamObserver<Response> out, Response response) {
+  private static void finish(
+      MeteredCall<?, ?> call, StreamObserver<Response> out, Exchange exchange) {
+    call.adopt(exchange.chargedBytes, true);
+    Response response = exchange.toResponse(System.nanoTime());
     if (response.hasFailure()) {
       out.onError(Failures.toStatus(response.getFailure()));
     } else {
@@ -62,71 +81,158 @@ final class DataService extends DataGrpc.DataImplBase {
   @Override
   public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
     return new ServerPipeline(
-            this, Access.caller(), (ServerCallStreamObserver<ResponseBatch>) out, currentLoop())
+            this,
+            Access.caller(),
+            (ServerCallStreamObserver<ResponseBatch>) out,
+            MeteredCall.current())
         .start();
   }
 
-  private Executor currentLoop() {
-    for (EventExecutor loop : loops) {
-      if (loop.inEventLoop()) {
-        return loop;
-      }
-    }
-    return loops.next();
-  }
-
-  /** Calls {@code done} exactly once, on any thread. */
-  void run(Caller caller, Request request, Consumer<Supplier<Response>> done) {
-    long id = request.getId();
-    boolean isQuery = request.hasQuery();
+  /**
+   * Runs a request for which {@link #REQUEST_BYTES} are charged. Calls {@code done} exactly once,
+   * on any thread, which then owns the exchange's charge.
+   */
+  void run(
+      ServerConnection from,
+      Caller caller,
+      Request request,
+      long startNanos,
+      Consumer<Exchange> done) {
+    Exchange exchange = new Exchange(from, request, startNanos, done);
+    (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
     int size = request.getSerializedSize();
+    long requestBytes = size > SMALL_PAYLOAD_BYTES ? (long) COPIES * size : 0;
     try {
-      access.check(
-          caller, isQuery ? Action.QUERY : Action.COMMAND, groups.resolve(request.getShard()));
-      int payload = request.getCommand().size() + request.getQuery().size();
-      if (payload > maxMessageBytes) {
-        throw new RemoteRefusedException(
-            "TOO_LARGE", Failures.tooLarge("request", payload, maxMessageBytes));
-      }
-      inFlight.enter(size);
+      admit(from.account, caller, request, requestBytes);
     } catch (RemoteRefusedException e) {
-      done.accept(() -> failed(id, Failures.of(e)));
+      exchange.failure = Failures.of(e);
+      done.accept(exchange);
       return;
     }
-    var unused =
-        CompletableFuture.completedFuture(request)
-            .thenCompose(calls::run)
-            .whenComplete(
-                (reply, failure) -> {
-                  inFlight.leave(size);
-                  done.accept(
-                      () ->
-                          failure == null
-                              ? encode(id, isQuery, reply)
-                              : failed(id, Failures.of(failure)));
-                });
-  }
-
-  private Response encode(long id, boolean isQuery, TypedCalls.Reply reply) {
-    String problem;
+    exchange.requestBytes = requestBytes;
+    CompletableFuture<TypedCalls.Reply> reply;
     try {
-      Response response = reply.encode().setId(id).build();
-      if (response.getValue().size() <= maxMessageBytes) {
-        return response;
-      }
-      problem = Failures.tooLarge("result", response.getValue().size(), maxMessageBytes);
-    } catch (RuntimeException e) {
-      problem = "the result does not encode: " + e;
+      reply = calls.run(request, exchange);
+    } catch (RuntimeException | Error e) {
+      exchange.accept(null, e);
+      return;
     }
-    // A command has run by now, so its failure must not be a refusal.
-    return failed(
-        id,
-        isQuery
-            ? Failures.refused("QUERY_FAILED", problem)
-            : Failures.unknown("RESULT_UNREADABLE", "the command was applied, but " + problem));
+    var unused = reply.whenComplete(exchange);
   }
 
-  static Response failed(long id, Failure failure) {
-    return Response.newBuilder().setId(id).setFailure(failure).build();
+  private void admit(MemoryBudget.Account account, Caller caller, Request request, long bytes) {
+    access.check(
+        caller,
+        request.hasQuery() ? Action.QUERY : Action.COMMAND,
+        groups.resolve(request.getShard()));
+    int payload = request.getCommand().size() + request.getQuery().size();
+    if (payload > maxMessageBytes) {
+      throw new RemoteRefusedException(
+          "TOO_LARGE", Failures.tooLarge("request", payload, maxMessageBytes));
+    }
+    inFlight.enter();
+    if (bytes > 0 && !account.tryCharge(bytes)) {
+      inFlight.leave();
+      throw new RemoteRefusedException("OVERLOADED", account.shortage("the request", bytes));
+    }
+  }
+
+  /** One request, from its admission to its response. It passes from thread to thread. */
+  final class Exchange
+      implements TypedCalls.Output, BiConsumer<TypedCalls.@Nullable Reply, @Nullable Throwable> {
+    /** What the connection's account holds for this exchange until the response is written. */
+    long chargedBytes = REQUEST_BYTES;
+
+    private final ServerConnection from;
+    private final long id;
+    private final long startNanos;
+    private final boolean isQuery;
+    private final boolean isRepeatable;
+    private final Consumer<Exchange> done;
+    private long requestBytes;
+    private TypedCalls.@Nullable Reply reply;
+    private byte @Nullable [] value;
+    private @Nullable Failure failure;
+
+    private Exchange(
+        ServerConnection from, Request request, long startNanos, Consumer<Exchange> done) {
+      this.from = from;
+      this.done = done;
+      this.id = request.getId();
+      this.startNanos = startNanos;
+      this.isQuery = request.hasQuery();
+      this.isRepeatable = request.getSession() != 0 || !request.getKey().isEmpty();
+    }
+
+    /** Ends an admitted request. */
+    @Override
+    public void accept(TypedCalls.@Nullable Reply result, @Nullable Throwable thrown) {
+      from.account.release(requestBytes);
+      if (thrown == null) {
+        reply = result;
+      } else {
+        failure = Failures.of(thrown);
+      }
+      inFlight.leave();
+      done.accept(this);
+    }
+
+    /** Saves the apply thread from computing answer after answer that would be dropped. */
+    @Override
+    public void checkSpace() {
+      long expected = from.droppedAnswerBytes;
+      if (expected > 0) {
+        if (!from.account.tryCharge(expected)) {
+          throw new RemoteRefusedException(
+              "OVERLOADED", from.account.shortage("an answer like the last", expected));
+        }
+        from.account.release(expected);
+      }
+    }
+
+    @Override
+    public void put(byte[] encoded) {
+      if (encoded.length > maxMessageBytes) {
+        fail(Failures.tooLarge("result", encoded.length, maxMessageBytes));
+      } else if (encoded.length <= SMALL_PAYLOAD_BYTES) {
+        value = encoded;
+      } else if (from.account.tryCharge(encoded.length)) {
+        chargedBytes += encoded.length;
+        value = encoded;
+      } else if (isQuery) {
+        from.droppedAnswerBytes = encoded.length;
+        failure = from.account.refusal("the answer", encoded.length);
+      } else {
+        String why = from.account.shortage("its result", encoded.length);
+        failure =
+            Failures.unknown("OVERLOADED", "the command was applied, but " + why).toBuilder()
+                .setRetryable(isRepeatable)
+                .build();
+      }
+    }
+
+    @Override
+    public void fail(String problem) {
+      // A command has run by now, so its failure must not be a refusal.
+      failure =
+          isQuery
+              ? Failures.refused("QUERY_FAILED", problem)
+              : Failures.unknown("RESULT_UNREADABLE", "the command was applied, but " + problem);
+    }
+
+    /** Called once, on the connection's event loop. */
+    Response toResponse(long nowNanos) {
+      from.meters.requestNanos.record(nowNanos - startNanos);
+      if (failure != null || reply == null) {
+        Failure failed = Objects.requireNonNull(failure);
+        from.meters.onFailure(failed);
+        return Response.newBuilder().setId(id).setFailure(failed).build();
+      }
+      Response.Builder response = reply.start().setId(id);
+      if (value != null) {
+        response.setValue(UnsafeByteOperations.unsafeWrap(value));
+      }
+      return response.build();
+    }
   }
 }

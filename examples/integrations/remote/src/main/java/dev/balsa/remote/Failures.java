@@ -91,11 +91,14 @@ final class Failures {
     }
     Status status = Status.UNKNOWN;
     if (failure.getOutcome() == Failure.Outcome.REFUSED) {
-      // gRPC itself never reports these two.
-      status =
-          failure.getReason().equals("PERMISSION_DENIED")
-              ? Status.PERMISSION_DENIED
-              : Status.FAILED_PRECONDITION;
+      // gRPC itself never reports these three, so the status alone says that nothing happened.
+      if (failure.getRetryable()) {
+        status = Status.ABORTED;
+      } else if (failure.getReason().equals("PERMISSION_DENIED")) {
+        status = Status.PERMISSION_DENIED;
+      } else {
+        status = Status.FAILED_PRECONDITION;
+      }
     }
     return status
         .withDescription(failure.getReason() + ": " + failure.getDetail())

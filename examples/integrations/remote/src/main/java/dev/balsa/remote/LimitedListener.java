@@ -16,11 +16,14 @@ final class LimitedListener extends NioServerSocketChannel {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
 
   private final int limit;
-  private final AtomicInteger open = new AtomicInteger();
+  private final PortMeters meters;
+  private final AtomicInteger open;
   private final HandshakeLogger handshakes = new HandshakeLogger();
   private long nextWarning = System.nanoTime();
 
-  LimitedListener(int limit) {
+  LimitedListener(int limit, PortMeters meters) {
+    this.meters = meters;
+    this.open = meters.connections;
     this.limit = limit;
   }
 
@@ -28,6 +31,7 @@ final class LimitedListener extends NioServerSocketChannel {
   protected int doReadMessages(List<Object> accepted) throws Exception {
     if (open.get() >= limit) {
       try (var excess = javaChannel().accept()) {
+        meters.connectionsRefused.add(excess == null ? 0 : 1);
         if (excess != null && System.nanoTime() - nextWarning >= 0) {
           nextWarning = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
           LOG.warn(

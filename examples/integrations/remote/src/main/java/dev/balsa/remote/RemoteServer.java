@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.StateMachine;
+import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.netty.GrpcSslContexts;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.EventLoopGroup;
 import io.netty.handler.ssl.ClientAuth;
@@ -17,6 +21,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -43,10 +49,20 @@ public final class RemoteServer implements AutoCloseable {
   private final Server server;
   private final EventLoopGroup loops;
   private final InFlight inFlight;
+  private final MemoryBudget budget;
+  private final PortMeters meters;
   private final String host;
   private final int port;
 
-  private RemoteServer(Server server, EventLoopGroup loops, InFlight inFlight, String host) {
+  private RemoteServer(
+      Server server,
+      EventLoopGroup loops,
+      InFlight inFlight,
+      MemoryBudget budget,
+      PortMeters meters,
+      String host) {
+    this.budget = budget;
+    this.meters = meters;
     this.server = server;
     this.loops = loops;
     this.inFlight = inFlight;
@@ -109,6 +125,14 @@ public final class RemoteServer implements AutoCloseable {
   }
 
   /**
+   * Passes each metric of the port to the visitor. Their names begin with {@code remote_}. The list
+   * never changes, so one call is enough.
+   */
+  public void visitMetrics(MetricVisitor visitor) {
+    meters.visit(visitor, budget, inFlight);
+  }
+
+  /**
    * Refuses new requests, waits up to 5 s for those in flight, and closes the port. Call it before
    * closing the host, and not from a callback.
    */
@@ -138,6 +162,7 @@ public final class RemoteServer implements AutoCloseable {
     private int maxMessageBytes = 4 << 20;
     private int maxConnections = 1024;
     private int maxRequests = 8192;
+    private long memoryBytes;
 
     Builder(LocalGroups groups, @Nullable TypedCalls<?, ?, ?, ?, ?> calls) {
       this.groups = groups;
@@ -214,8 +239,8 @@ public final class RemoteServer implements AutoCloseable {
     }
 
     /**
-     * Commands and queries in flight, of all clients; at least 1, by default 8,192. Beyond that, or
-     * 64 MiB, they are refused with {@code OVERLOADED}.
+     * Commands and queries in flight, of all clients; at least 1, by default 8,192. Beyond that
+     * they are refused with {@code OVERLOADED}.
      */
     public Builder maxRequests(int count) {
       maxRequests = Wire.inRange("maxRequests", count, Integer.MAX_VALUE);
@@ -223,22 +248,56 @@ public final class RemoteServer implements AutoCloseable {
     }
 
     /**
+     * The memory for all clients' calls, requests and unsent responses; at least 8 * ({@link
+     * #maxMessageBytes} + 1 MiB), by default a quarter of the JVM's maximum heap. One connection
+     * gets about half. What does not fit is refused with {@code OVERLOADED}.
+     */
+    public Builder memoryBytes(long bytes) {
+      if (bytes < 1) {
+        throw new IllegalArgumentException("memoryBytes must be positive, but is " + bytes);
+      }
+      memoryBytes = bytes;
+      return this;
+    }
+
+    private MemoryBudget budget() {
+      long minimum = MemoryBudget.minimum(maxMessageBytes);
+      if (memoryBytes == 0) {
+        // The maximum is Long.MAX_VALUE if the heap has no limit.
+        return new MemoryBudget(
+            Math.max(minimum, Math.min(Runtime.getRuntime().maxMemory() / 4, 1L << 40)));
+      }
+      if (memoryBytes < minimum) {
+        throw new IllegalArgumentException(
+            "memoryBytes must be at least %s for maxMessageBytes=%s, but is %s; raise it, or lower maxMessageBytes"
+                .formatted(minimum, maxMessageBytes, memoryBytes));
+      }
+      return new MemoryBudget(memoryBytes);
+    }
+
+    /**
      * Opens the port. With an {@link #authorizer} other than the default, it also calls {@link
      * RaftNode#allowHalt}, so that an administrator can skip a failed command.
      *
      * @throws IllegalArgumentException if both TLS and plaintext are set, or neither is beyond
-     *     loopback
+     *     loopback; or if {@link #memoryBytes} is too low
      * @throws IOException if the address cannot be bound
      */
     public RemoteServer start() throws IOException {
       InetSocketAddress given = Wire.address(bind);
       InetAddress ip = InetAddress.getByName(given.getHostString());
       Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
+      MemoryBudget budget = budget();
+      PortMeters meters = new PortMeters();
+      var security =
+          tls == null
+              ? InternalProtocolNegotiators.serverPlaintext()
+              : InternalProtocolNegotiators.serverTls(new FullHandshakes(tls));
       NettyServerBuilder server =
-          NettyServerBuilder.forAddress(new InetSocketAddress(ip, given.getPort()));
-      if (tls != null) {
-        server.sslContext(new FullHandshakes(tls));
-      }
+          NettyServerBuilder.forAddress(
+              new InetSocketAddress(ip, given.getPort()),
+              InternalNettyServerCredentials.create(
+                  ServerConnection.negotiator(security, budget, meters)));
       EventLoopGroup loops =
           Wire.loops(
               "balsa-remote-server",
@@ -248,26 +307,31 @@ public final class RemoteServer implements AutoCloseable {
       server
           .bossEventLoopGroup(loops)
           .workerEventLoopGroup(loops)
-          .channelFactory(() -> new LimitedListener(maxConnections))
+          .channelFactory(() -> new LimitedListener(maxConnections, meters))
           .directExecutor()
-          .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES)
+          // MeteredCall applies the limit first, and reports it as a refusal.
+          .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES + 1)
           .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
           .flowControlWindow(4 << 20)
           // These free the places of silent and dead connections.
           .handshakeTimeout(10, TimeUnit.SECONDS)
           .keepAliveTime(1, TimeUnit.MINUTES)
           .permitKeepAliveTime(10, TimeUnit.SECONDS)
-          .intercept(access)
-          .addService(new AdminService(groups, access, loops));
+          .intercept(access);
+      List<BindableService> services = new ArrayList<>();
+      services.add(new AdminService(groups, access, loops));
+      services.add(new HealthService(groups, inFlight, calls != null));
       if (calls != null) {
-        server.addService(new DataService(calls, access, inFlight, maxMessageBytes, loops));
+        services.add(new DataService(calls, access, inFlight, maxMessageBytes));
       }
+      services.forEach(
+          service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));
       try {
         Server started = server.build().start();
         if (!authorizer.equals(Authorizer.NO_ADMINS)) {
           groups.node(0).allowHalt();
         }
-        return new RemoteServer(started, loops, inFlight, given.getHostString());
+        return new RemoteServer(started, loops, inFlight, budget, meters, given.getHostString());
       } catch (IOException | RuntimeException e) {
         var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         throw new IOException(

@@ -3,11 +3,11 @@ package dev.balsa.remote;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.RequestBatch;
 import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
-import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -15,7 +15,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -27,19 +27,20 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ServerPipeline implements StreamObserver<RequestBatch> {
-  private static final int MAX_UNSENT_BYTES = 32 << 20;
-
-  private record Finished(long id, boolean isQuery, Supplier<Response> response) {}
-
   private final DataService service;
   private final Caller caller;
   private final ServerCallStreamObserver<ResponseBatch> out;
+  private final MeteredCall<?, ?> call;
   private final Executor loop;
-  private final Queue<Finished> ready = new ConcurrentLinkedQueue<>();
-  private final Queue<Response> unsent = new ArrayDeque<>();
+  private final Queue<DataService.Exchange> ready = new ConcurrentLinkedQueue<>();
+  private final Queue<DataService.Exchange> unsent = new ArrayDeque<>();
+  private final Consumer<DataService.Exchange> onDone = this::onDone;
   private final AtomicBoolean isFlushDue = new AtomicBoolean();
   private @Nullable EntryId announcedHosts;
-  private long unsentBytes;
+
+  /** Why the rest of the input was dropped. The call ends with it once the others are answered. */
+  private @Nullable Failure refusal;
+
   private int unanswered;
   private boolean isReading;
   private boolean isInputOver;
@@ -49,16 +50,26 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
       DataService service,
       Caller caller,
       ServerCallStreamObserver<ResponseBatch> out,
-      Executor loop) {
+      MeteredCall<?, ?> call) {
     this.service = service;
     this.caller = caller;
     this.out = out;
-    this.loop = loop;
+    this.call = call;
+    this.loop = call.connection.loop();
   }
 
   ServerPipeline start() {
     out.disableAutoRequest();
-    out.setOnCancelHandler(() -> Wire.post(loop, () -> isClosed = true));
+    out.setOnCancelHandler(
+        () -> {
+          isClosed = true;
+          unsent.clear();
+        });
+    call.setOnRefusal(
+        failure -> {
+          refusal = failure;
+          onCompleted();
+        });
     out.setOnReadyHandler(this::flushSoon);
     flushSoon();
     return this;
@@ -66,31 +77,23 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
 
   @Override
   public void onNext(RequestBatch batch) {
-    Wire.post(loop, () -> run(batch));
-  }
-
-  private void run(RequestBatch batch) {
-    if (batch.getRequestsCount() > Wire.MAX_BATCH) {
-      isClosed = true;
-      out.onError(
-          Status.RESOURCE_EXHAUSTED
-              .withDescription(
-                  "a batch has %s requests, over the limit of %s; split it"
-                      .formatted(batch.getRequestsCount(), Wire.MAX_BATCH))
-              .asRuntimeException());
+    ServerConnection connection = call.connection;
+    long bytes = (long) batch.getRequestsCount() * DataService.REQUEST_BYTES;
+    if (!connection.account.tryChargeInput(bytes)) {
+      call.refuse(connection.account.refusal("the batch", bytes));
       return;
     }
     isReading = false;
     unanswered += batch.getRequestsCount();
+    long nowNanos = System.nanoTime();
     for (Request request : batch.getRequestsList()) {
-      service.run(
-          caller,
-          request,
-          response -> {
-            ready.add(new Finished(request.getId(), request.hasQuery(), response));
-            flushSoon();
-          });
+      service.run(connection, caller, request, nowNanos, onDone);
     }
+    flushSoon();
+  }
+
+  private void onDone(DataService.Exchange exchange) {
+    ready.add(exchange);
     flushSoon();
   }
 
@@ -101,12 +104,8 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
 
   @Override
   public void onCompleted() {
-    Wire.post(
-        loop,
-        () -> {
-          isInputOver = true;
-          flushSoon();
-        });
+    isInputOver = true;
+    flushSoon();
   }
 
   private void flushSoon() {
@@ -117,38 +116,31 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
 
   private void flush() {
     isFlushDue.set(false);
+    long charged = 0;
+    for (var exchange = ready.poll(); exchange != null; exchange = ready.poll()) {
+      charged += exchange.chargedBytes;
+      unsent.add(exchange);
+    }
+    call.adopt(charged, false);
     if (isClosed) {
-      ready.clear();
+      unsent.clear();
       return;
     }
-    encodeReady();
-    while (out.isReady() && (announcedHosts == null || !unsent.isEmpty())) {
+    // Before sending, which makes the call not ready until the batch is written.
+    boolean isKeepingUp = out.isReady();
+    if (isKeepingUp && (announcedHosts == null || !unsent.isEmpty())) {
       out.onNext(nextBatch());
     }
     if (isInputOver && unanswered == 0) {
       isClosed = true;
-      out.onCompleted();
-    } else if (!isReading && out.isReady()) {
+      if (refusal == null) {
+        out.onCompleted();
+      } else {
+        call.closeWith(refusal);
+      }
+    } else if (!isReading && isKeepingUp) {
       isReading = true;
       out.request(1);
-    }
-  }
-
-  private void encodeReady() {
-    while (!ready.isEmpty()) {
-      Finished next = ready.remove();
-      // Answers for a slow reader must not fill the heap. Only a query can be refused after it ran.
-      Response response =
-          next.isQuery() && unsentBytes >= MAX_UNSENT_BYTES
-              ? DataService.failed(
-                  next.id(),
-                  Failures.refused(
-                      "OVERLOADED",
-                      "%s bytes of responses wait for this client (at most %s); send fewer queries at once"
-                          .formatted(unsentBytes, MAX_UNSENT_BYTES)))
-              : next.response().get();
-      unsentBytes += response.getSerializedSize();
-      unsent.add(response);
     }
   }
 
@@ -162,12 +154,16 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
       announcedHosts = hosts.id();
       hosts.members().forEach(host -> host.clientAddress().ifPresent(batch::addHosts));
     }
+    long nowNanos = System.nanoTime();
+    long charged = 0;
     for (int bytes = 0; bytes < Wire.RESPONSE_BATCH_BYTES && !unsent.isEmpty(); unanswered--) {
-      Response response = unsent.remove();
-      unsentBytes -= response.getSerializedSize();
+      DataService.Exchange exchange = unsent.remove();
+      Response response = exchange.toResponse(nowNanos);
+      charged += exchange.chargedBytes;
       bytes += response.getSerializedSize();
       batch.addResponses(response);
     }
+    call.assignToNextMessage(charged);
     return batch.build();
   }
 }

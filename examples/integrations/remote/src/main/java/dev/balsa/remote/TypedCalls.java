@@ -19,27 +19,59 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs one attempt of a request on the local replica. A reply is encoded later, so that the apply
- * thread does not do it.
- */
+/** Runs one attempt of a request on the local replica. */
 @NullMarked
 record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     Protocol<C, R, Q, A> protocol,
     LocalGroups groups,
     LongFunction<CompletableFuture<Shards.Replica<R, M>>> replicas,
-    QueryHandler<M, Q, A> handler) {
+    QueryHandler<M, Q, A> handler,
+    NestingLimit<C> commands,
+    NestingLimit<Q> queries) {
 
-  /** A response that is not encoded yet. */
+  TypedCalls(
+      Protocol<C, R, Q, A> protocol,
+      LocalGroups groups,
+      LongFunction<CompletableFuture<Shards.Replica<R, M>>> replicas,
+      QueryHandler<M, Q, A> handler) {
+    this(
+        protocol,
+        groups,
+        replicas,
+        handler,
+        new NestingLimit<>(protocol.commands()),
+        new NestingLimit<>(protocol.queries()));
+  }
+
+  /** A response without its value. It is built later, so that the apply thread does not do it. */
   interface Reply {
-    Response.Builder encode();
+    Response.Builder start();
   }
 
-  CompletableFuture<Reply> run(Request request) {
-    return replicas.apply(request.getShard()).thenCompose(replica -> run(request, replica));
+  /**
+   * Takes a result or an answer as soon as it exists. Only its encoded size can be charged, and the
+   * apply thread could produce many before another thread encodes one.
+   */
+  interface Output {
+    /** Refuses a query whose answer is unlikely to fit. */
+    void checkSpace();
+
+    void put(byte[] encoded);
+
+    void fail(String problem);
   }
 
-  private CompletableFuture<Reply> run(Request request, Shards.Replica<R, M> replica) {
+  CompletableFuture<Reply> run(Request request, Output output) {
+    CompletableFuture<Shards.Replica<R, M>> found = replicas.apply(request.getShard());
+    return found.isDone() && !found.isCompletedExceptionally()
+        ? run(request, found.join(), output)
+        : found.thenCompose(replica -> run(request, replica, output));
+  }
+
+  private CompletableFuture<Reply> run(
+      Request request, Shards.Replica<R, M> replica, Output output) {
+    // A client with older records could not decode the later components.
+    int version = Math.max(1, request.getComponentVersion());
     RaftNode<Applied<R>> node = replica.node();
     // The remote client retries, because it can choose another host.
     TypedClient<C, R> client =
@@ -48,12 +80,13 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       case COMMAND ->
           propose(client, request)
               .thenApply(
-                  applied ->
-                      () ->
-                          withValue(node, request, protocol.results(), applied.value())
-                              .setIndex(applied.index())
-                              .setDuplicate(applied.isDuplicate()));
-      case QUERY -> query(replica, request);
+                  applied -> {
+                    encode(protocol.results(), applied.value(), version, output);
+                    long index = applied.index();
+                    boolean isDuplicate = applied.isDuplicate();
+                    return () -> from(node).setIndex(index).setDuplicate(isDuplicate);
+                  });
+      case QUERY -> query(replica, request, version, output);
       case OPEN_SESSION -> {
         requireSameRecords(protocol.commands(), request.getCommandRecords());
         requireSameRecords(protocol.results(), request.getResultRecords());
@@ -68,7 +101,7 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   }
 
   private CompletableFuture<Applied<R>> propose(TypedClient<C, R> client, Request request) {
-    C command = decode(protocol.commands(), request.getCommand(), "INVALID_COMMAND");
+    C command = commands.decode(request.getCommand().toByteArray(), "INVALID_COMMAND");
     // A sequence number without its session must not run without deduplication.
     if (request.getSession() == 0 && request.getSequence() == 0) {
       return request.getKey().isEmpty()
@@ -82,18 +115,20 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
         request.getSession(), request.getSequence(), request.getAcknowledged(), command);
   }
 
-  private CompletableFuture<Reply> query(Shards.Replica<R, M> replica, Request request) {
+  private CompletableFuture<Reply> query(
+      Shards.Replica<R, M> replica, Request request, int version, Output output) {
     if (request.getMinIndex() < 0) {
       throw new RemoteRefusedException(
           "INVALID", "the index must be at least 0, but is " + request.getMinIndex());
     }
-    Q query = decode(protocol.queries(), request.getQuery(), "QUERY_FAILED");
+    Q query = queries.decode(request.getQuery().toByteArray(), "QUERY_FAILED");
     Supplier<Reply> read =
         () -> {
+          output.checkSpace();
           try {
-            A answer = handler.answer(replica.machine(), query);
-            return () -> withValue(replica.node(), request, protocol.answers(), answer);
-          } catch (Exception e) {
+            encode(protocol.answers(), handler.answer(replica.machine(), query), version, output);
+            return () -> from(replica.node());
+          } catch (Exception | StackOverflowError e) {
             throw new RemoteRefusedException("QUERY_FAILED", e.toString());
           }
         };
@@ -106,13 +141,14 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     return Response.newBuilder().setLeader(groups.otherLeader(node));
   }
 
-  private <T> Response.Builder withValue(
-      RaftNode<?> node, Request request, Codec<T> codec, @Nullable T value) {
-    // A client with older records could not decode the later components.
-    int version = Math.max(1, request.getComponentVersion());
-    return value == null
-        ? from(node)
-        : from(node).setValue(ByteString.copyFrom(codec.encodeForVersion(value, version)));
+  private static <T> void encode(Codec<T> codec, @Nullable T value, int version, Output output) {
+    try {
+      if (value != null) {
+        output.put(codec.encodeForVersion(value, version));
+      }
+    } catch (RuntimeException | StackOverflowError e) {
+      output.fail("the result does not encode: " + e);
+    }
   }
 
   /** Swapped components decode without an error, and the command would do something else. */
@@ -127,16 +163,6 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       throw new RemoteRefusedException(
           "INVALID_COMMAND",
           "the client's %s on the server; use the service's records".formatted(misread.get()));
-    }
-  }
-
-  private static <T> T decode(Codec<T> codec, ByteString bytes, String reason) {
-    try {
-      return codec.decode(bytes.toByteArray());
-    } catch (IOException e) {
-      throw new RemoteRefusedException(
-          reason,
-          "the server cannot decode the request (" + e + "); use the service's codec and version");
     }
   }
 }

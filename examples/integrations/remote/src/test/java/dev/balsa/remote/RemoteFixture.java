@@ -4,6 +4,9 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.HostMetrics;
+import dev.balsa.raft.node.Metric;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.remote.proto.Request;
@@ -15,7 +18,10 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Future;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -82,6 +88,29 @@ abstract class RemoteFixture {
                 Status.trailersFromThrowable(e)
                     .get(Metadata.Key.of("balsa-outcome", Metadata.ASCII_STRING_MARSHALLER)))
         .isEqualTo(outcome);
+  }
+
+  /** A counter or gauge of the port, or the count of a histogram. */
+  static long metric(RemoteServer server, String name) {
+    Map<String, Long> values = new HashMap<>();
+    server.visitMetrics(
+        new MetricVisitor() {
+          @Override
+          public void counter(Metric metric, LongSupplier value) {
+            values.put(metric.name(), value.getAsLong());
+          }
+
+          @Override
+          public void gauge(Metric metric, LongSupplier value) {
+            counter(metric, value);
+          }
+
+          @Override
+          public void histogram(Metric metric, HostMetrics.Histogram histogram) {
+            counter(metric, histogram::count);
+          }
+        });
+    return values.get("remote_" + name);
   }
 
   @AfterEach

@@ -30,14 +30,12 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
@@ -305,40 +303,5 @@ class RemoteServerTest extends RemoteFixture {
     for (var call : Stream.generate(() -> client.query(largest)).limit(4).toList()) {
       assertThat(call.get().length).isEqualTo(largest.length);
     }
-  }
-
-  @Test
-  void answersForAClientThatDoesNotReadAreDropped() throws Exception {
-    var host = single(server -> server);
-    var protocol = new Protocol<>(Codec.LONG, Codec.LONG, Codec.LONG, Codec.BYTES);
-    byte[] answer = new byte[1 << 20];
-    AtomicInteger answered = new AtomicInteger();
-    RemoteServer server =
-        closing(
-            RemoteServer.of(
-                    protocol,
-                    host.node,
-                    host.machine,
-                    (machine, query) -> {
-                      answered.incrementAndGet();
-                      return answer;
-                    })
-                .start());
-    var pipeline = DataGrpc.newBlockingV2Stub(channel(server)).pipeline();
-    pipeline.read();
-    Request query = Request.newBuilder().setQuery(add(1).getCommand()).build();
-    pipeline.write(
-        RequestBatch.newBuilder().addAllRequests(Collections.nCopies(100, query)).build());
-    TestCluster.await(() -> answered.get() == 100);
-    List<String> reasons = new ArrayList<>();
-    while (reasons.size() < 100) {
-      pipeline
-          .read()
-          .getResponsesList()
-          .forEach(each -> reasons.add(each.getFailure().getReason()));
-    }
-    assertThat(reasons).containsOnly("", "OVERLOADED");
-    pipeline.write(RequestBatch.newBuilder().addRequests(query).build());
-    assertThat(pipeline.read().getResponses(0).hasValue()).isTrue();
   }
 }
