@@ -57,7 +57,7 @@ final class Checks implements CheckControl {
         () -> {
           try {
             // A database's view shows only what is committed.
-            machine.endBatch(index);
+            machine.commitUpTo(index);
           } catch (Exception e) {
             failedCommit[0] = e;
             throw e;

@@ -239,6 +239,11 @@ final class Control implements MachineControl {
   }
 
   @Override
+  public Optional<Transactions> transactions() {
+    return machine.transactions();
+  }
+
+  @Override
   public long nowMillis() {
     return publishedTime;
   }

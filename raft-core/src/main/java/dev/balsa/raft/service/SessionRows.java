@@ -10,7 +10,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
@@ -43,6 +45,9 @@ final class SessionRows {
   /** The heap that a tree node and two array headers take. Fixed, since it decides rejections. */
   private static final int ROW_OVERHEAD = 80;
 
+  /** A reference and an array header. */
+  private static final int CHANGE_OVERHEAD = 24;
+
   SessionLimits limits = SessionLimits.DEFAULT;
 
   /** The session clock. Only ticks advance it. */
@@ -62,8 +67,15 @@ final class SessionRows {
 
   private final NavigableMap<byte[], byte[]> rows = newMap();
 
-  /** The keys that this batch has changed, with repeats. */
+  /** The keys of the rows removed or added since the last commit, in order and with repeats. */
   private List<byte[]> changed = new ArrayList<>();
+
+  /**
+   * The positions in {@link #changed} that are removals. A new value is a removal and an addition.
+   */
+  private final BitSet removals = new BitSet(0);
+
+  private long changedBytes;
 
   private long bytes;
   private int sessions;
@@ -124,7 +136,7 @@ final class SessionRows {
       throw corrupt("the header row is malformed (" + e + ")");
     }
     stored.tailMap(HEADER, false).forEach(table::put);
-    table.changed = new ArrayList<>();
+    table.forgetChanges();
     // A lost row would let a command run twice, and a stale one would make members diverge.
     if (!Arrays.equals(header, table.header())) {
       throw corrupt(
@@ -178,7 +190,8 @@ final class SessionRows {
     // Record shapes can be larger than a low maxBytes, which would then reject every session.
     bytes += key[0] >= SETTINGS ? 0 : sign * ((long) key.length + value.length + ROW_OVERHEAD);
     sessions += key[0] == SESSION ? sign : 0;
-    changed.add(key);
+    removals.set(changed.size(), sign < 0);
+    onChanged(key);
   }
 
   NavigableMap<byte[], byte[]> ofKind(byte kind) {
@@ -209,18 +222,45 @@ final class SessionRows {
 
   /** Notes that a field of the header was assigned. */
   void touchHeader() {
-    changed.add(HEADER);
+    onChanged(HEADER);
+  }
+
+  private void onChanged(byte[] key) {
+    changed.add(key);
+    changedBytes += key.length + CHANGE_OVERHEAD;
+  }
+
+  /** The heap that the record of the changes holds; 0 only if there are none. */
+  long changedBytes() {
+    return changedBytes;
+  }
+
+  private void forgetChanges() {
+    changed = new ArrayList<>();
+    removals.clear();
+    changedBytes = 0;
   }
 
   byte @Nullable [] storedHeader() {
     return storedHeader;
   }
 
-  /** The rows changed since the last call, header included; null stands for a deleted one. */
+  /**
+   * The rows changed since the last call, header included; null stands for a deleted one. A row
+   * that was added and removed in between, as most results are, is left out.
+   */
   NavigableMap<byte[], byte @Nullable []> takeChanges() {
     NavigableMap<byte[], byte @Nullable []> changes = new TreeMap<>(Arrays::compareUnsigned);
     if (!changed.isEmpty()) {
-      changed.forEach(key -> changes.put(key, rows.get(key)));
+      // A key's first change shows whether the database has its row.
+      Map<byte[], Boolean> isStored = new TreeMap<>(SessionRows::compare);
+      for (int i = 0; i < changed.size(); i++) {
+        if (Boolean.FALSE.equals(isStored.putIfAbsent(changed.get(i), removals.get(i)))
+            && removals.get(i)) {
+          isStored.remove(changed.get(i));
+        }
+      }
+      isStored.keySet().forEach(key -> changes.put(key, rows.get(key)));
       discardChanges();
       changes.put(HEADER, storedHeader);
     }
@@ -230,7 +270,7 @@ final class SessionRows {
   /** As {@link #takeChanges}, for a machine that stores whole snapshots. */
   void discardChanges() {
     if (!changed.isEmpty()) {
-      changed = new ArrayList<>();
+      forgetChanges();
       storedHeader = header();
     }
   }

@@ -3,6 +3,7 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.MachineControl;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
@@ -40,6 +42,12 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private @Nullable SessionWitness witness;
 
+  /** The last index of the open transaction; 0 if every batch is committed. */
+  private long openIndex;
+
+  private long openBytes;
+  private long maxOpenBytes;
+
   /** Takes the codecs of the commands and the results. */
   protected TypedDurableStateMachine(Codec<C> commands, Codec<R> results) {
     super(commands, results);
@@ -62,6 +70,47 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   /** Stores the pending write and {@code index} in one atomic write, which need not be synced. */
   protected abstract void commit(long index) throws Exception;
+
+  /**
+   * The heap, in bytes, that the pending write holds. Override it to let the pending write span
+   * batches; {@code flush} and {@code checkpoint} must then begin with {@link
+   * #commitOpenTransaction}. The host commits before a read, when the group is idle or stops, and
+   * at a bound in bytes and time.
+   *
+   * @return {@link Long#MAX_VALUE}, the default, to commit at the end of this batch
+   */
+  protected long openTransactionBytes() {
+    return Long.MAX_VALUE;
+  }
+
+  /** Commits the batches that {@link #openTransactionBytes} has left open, if there are any. */
+  protected final void commitOpenTransaction() throws Exception {
+    // The writes of an unfinished batch would be stored under an earlier index, and run twice.
+    if (openIndex != 0 && !hasUnfinishedBatch) {
+      commitUpTo(openIndex);
+    }
+  }
+
+  @Override
+  final Optional<MachineControl.Transactions> transactions() {
+    return Optional.of(
+        new MachineControl.Transactions() {
+          @Override
+          public void commitAbove(long bytes) {
+            maxOpenBytes = bytes;
+          }
+
+          @Override
+          public long uncommittedBytes() {
+            return openBytes;
+          }
+
+          @Override
+          public void commit() throws Exception {
+            commitOpenTransaction();
+          }
+        });
+  }
 
   /**
    * As {@link DurableStateMachine#importSnapshot}, for a service that migrates from a {@link
@@ -132,6 +181,21 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   @Override
   final void endBatch(long lastIndex) throws Exception {
+    long rowBytes = table.rows.changedBytes();
+    long ownBytes = openTransactionBytes();
+    // The first rows are read back, and a failure of that must fail the batch.
+    boolean hasFirstRows = rowBytes > 0 && table.rows.storedHeader() == null;
+    if (hasFirstRows || ownBytes >= maxOpenBytes - rowBytes) {
+      commitUpTo(lastIndex);
+    } else {
+      openIndex = lastIndex;
+      openBytes = Math.max(1, ownBytes + rowBytes);
+    }
+  }
+
+  @Override
+  final void commitUpTo(long lastIndex) throws Exception {
+    forgetOpenTransaction(); // first, because a failed commit must not be repeated
     boolean hadRows = table.rows.storedHeader() != null;
     Map<byte[], byte @Nullable []> changes = table.rows.takeChanges();
     for (Map.Entry<byte[], byte @Nullable []> change : changes.entrySet()) {
@@ -179,12 +243,18 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   private long replace(Callable<Long> change) throws Exception {
     checks.releaseView();
+    forgetOpenTransaction();
     isChanging = true;
     try {
       return change.call();
     } finally {
       isChanging = false;
     }
+  }
+
+  private void forgetOpenTransaction() {
+    openIndex = 0;
+    openBytes = 0;
   }
 
   private void witness(long index) {

@@ -34,6 +34,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   final Skips<R> skips;
   final Checks checks = new Checks(this);
   boolean isChanging;
+
+  /** A batch is being applied, or has failed and left a part of its changes. */
+  boolean hasUnfinishedBatch;
+
   private final Codec<C> commands;
   private long entryIndex;
 
@@ -66,6 +70,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   public final void apply(Batch<Applied<R>> batch) {
     long index = 0;
     isChanging = true;
+    hasUnfinishedBatch = true;
     try {
       for (int i = 0; i < batch.size(); i++) {
         index = batch.index(i);
@@ -76,6 +81,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       index = batch.lastIndex();
       skips.failedIndex = EntrySkipper.WHOLE_BATCH;
       endBatch(index);
+      hasUnfinishedBatch = false;
       skips.failedIndex = 0;
       isChanging = false;
       control.publish();
@@ -125,6 +131,15 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   abstract void endBatch(long lastIndex) throws Exception;
+
+  /** As {@link #endBatch}, and leaves no transaction open. */
+  void commitUpTo(long index) throws Exception {
+    endBatch(index);
+  }
+
+  Optional<MachineControl.Transactions> transactions() {
+    return Optional.empty();
+  }
 
   private Applied<R> applyEntry(byte[] entry, long index) throws Exception {
     Operation operation;

@@ -58,6 +58,11 @@ public interface MachineControl {
     return Optional.empty();
   }
 
+  /** What lets one transaction of a database span batches; by default each batch commits. */
+  default Optional<Transactions> transactions() {
+    return Optional.empty();
+  }
+
   /** The replicated time as of the last applied batch, in milliseconds since 1970. */
   long nowMillis();
 
@@ -70,6 +75,24 @@ public interface MachineControl {
   /** The machine's part in recording the group's settings; empty if it takes none. */
   default Optional<Settings> settingsControl() {
     return Optional.empty();
+  }
+
+  /**
+   * A database's open transaction. The machine itself commits it before a flush, a checkpoint and a
+   * state check. Called between batches, one call at a time with those of the state machine.
+   */
+  interface Transactions {
+    /**
+     * Lets the following batches end without a commit while {@link #uncommittedBytes} is at most
+     * this. It is 0 until the first call.
+     */
+    void commitAbove(long bytes);
+
+    /** The heap, in bytes, that the uncommitted batches hold; 0 only if there are none. */
+    long uncommittedBytes();
+
+    /** Commits those batches, unless the last one has failed. It need not sync. */
+    void commit() throws Exception;
   }
 
   /**

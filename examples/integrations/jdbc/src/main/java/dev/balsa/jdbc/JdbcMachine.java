@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
  * schema, and implements {@code apply} with {@link #update} and {@link #query}. It may implement
  * {@link Timed} and {@link Versioned}.
  *
- * <p>Each batch is one transaction, which includes the applied index and the sessions. Table names
- * that begin with {@code balsa_} are reserved. Order rows by a unique key.
+ * <p>A transaction holds whole batches, the applied index and the sessions. On SQLite it spans
+ * batches for up to 5 s, and is committed before each read. Table names that begin with {@code
+ * balsa_} are reserved. Order rows by a unique key.
  *
  * <p>In {@linkplain GroupSettings#isStrict strict mode}, which the preset turns on, a violated
  * constraint rejects its command alone, SQL's clock is the replicated time, and SQL that can differ
@@ -100,7 +101,7 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
   }
 
   /**
-   * Returns the rows of one statement, which sees the changes of the current batch.
+   * Returns the rows of one statement, which sees the changes of all earlier commands.
    *
    * @param parameters as for {@link #update}
    * @throws IllegalStateException if the statement fails; do not catch it in {@code apply}
@@ -131,7 +132,8 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
   public String describeState() {
     List<String> lines = new ArrayList<>();
     try {
-      for (String table : database.tables(sql())) {
+      // Session rows are written only at a commit.
+      for (String table : database.tables(committed())) {
         if (!table.equalsIgnoreCase("balsa_state") && !table.equalsIgnoreCase("balsa_schema")) {
           lines.addAll(
               sql().query("SELECT * FROM " + SqlText.quote(table), row -> table + describe(row)));
@@ -159,7 +161,7 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
   public final Snapshot canonicalState() throws IOException {
     sql().requireIntact();
     statements().followSettings();
-    return access("read", () -> database.canonicalState(sql(), file()));
+    return access("read", () -> database.canonicalState(committed(), file()));
   }
 
   @Override
@@ -223,6 +225,24 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
   }
 
   @Override
+  protected final long openTransactionBytes() {
+    return statements().transactionBytes();
+  }
+
+  /** The connection, after the commit of the batches that are still open. */
+  private Sql committed() throws SQLException {
+    try {
+      commitOpenTransaction();
+      return sql();
+    } catch (SQLException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      sql().fail(e);
+      throw new SQLException("cannot commit: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
   protected final long openDatabase(MachineContext context) throws IOException, SQLException {
     this.context = context;
     return access(
@@ -231,7 +251,7 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
           if (connect(/* isInstall= */ false)) {
             flushDatabase();
           }
-          return storedIndex();
+          return storedIndex(sql());
         });
   }
 
@@ -305,8 +325,8 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
     }
   }
 
-  private long storedIndex() throws IOException, SQLException {
-    return onlyRow(sql().query("SELECT applied_index FROM balsa_state", row -> row.getLong(1)));
+  private long storedIndex(Sql sql) throws IOException, SQLException {
+    return onlyRow(sql.query("SELECT applied_index FROM balsa_state", row -> row.getLong(1)));
   }
 
   private <T> T onlyRow(List<T> rows) throws CorruptDataException {
@@ -324,7 +344,7 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
           access(
               "flush",
               () -> {
-                long index = storedIndex();
+                long index = storedIndex(committed());
                 flushDatabase();
                 return index;
               }));
@@ -343,7 +363,8 @@ public abstract class JdbcMachine<C, R> extends TypedDurableStateMachine<C, R> i
   public final Checkpoint checkpoint(Path directory) throws IOException {
     sql().requireIntact(); // H2 would dump the writes of a failed batch
     return access(
-        "checkpoint", () -> database.checkpoint(sql(), file(), Files.createDirectory(directory)));
+        "checkpoint",
+        () -> database.checkpoint(committed(), file(), Files.createDirectory(directory)));
   }
 
   @Override

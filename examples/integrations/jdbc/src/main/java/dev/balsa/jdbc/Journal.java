@@ -31,6 +31,9 @@ final class Journal {
   /** Whether the writes go back to the start of the transaction. */
   private boolean isComplete = true;
 
+  /** Whether an undo has lost the savepoint, so that the next may repeat every write again. */
+  private boolean hasLostSavepoint;
+
   private int writesAtMark;
   private long bytesAtMark;
 
@@ -101,6 +104,7 @@ final class Journal {
             "a ROLLBACK clause has discarded a batch with over %s bytes of writes; use ABORT in its place, and restart the group"
                 .formatted(MAX_BYTES));
       }
+      hasLostSavepoint |= saved >= 0;
       saved = -1;
     }
     writes.subList(writesAtMark, writes.size()).clear();
@@ -122,12 +126,18 @@ final class Journal {
     return hasRows;
   }
 
+  /** The heap that the writes hold; {@link Long#MAX_VALUE} if the transaction should end. */
+  long heldBytes() {
+    return isComplete && !hasLostSavepoint ? bytes : Long.MAX_VALUE;
+  }
+
   /** After a commit. */
   void clear() {
     writes.clear();
     bytes = 0;
     saved = -1;
     isComplete = true;
+    hasLostSavepoint = false;
     writesAtMark = 0;
     bytesAtMark = 0;
   }

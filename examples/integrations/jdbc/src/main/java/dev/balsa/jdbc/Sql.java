@@ -169,6 +169,10 @@ final class Sql implements AutoCloseable {
     requireIntact();
   }
 
+  boolean hasFailed() {
+    return failure != null;
+  }
+
   void requireIntact() {
     if (failure != null) {
       throw new IllegalStateException(

@@ -55,6 +55,7 @@ final class Statements implements AutoCloseable {
   private final SqlDatabase database;
   private final Schema schema;
   private final boolean hasRunSteps;
+  private final boolean commitsEachBatch;
   private final MachineContext context;
   private final Group group;
   private final Journal journal;
@@ -88,6 +89,9 @@ final class Statements implements AutoCloseable {
     this.sql = sql;
     this.schema = schema;
     this.hasRunSteps = hasRunSteps;
+    // Outside strict mode only a commit checks deferred keys, and clients must not be answered
+    // before that. H2 keeps an undo log on the heap, whose size the journal does not show.
+    this.commitsEachBatch = database.isH2() || schema.mentions("DEFERRED");
     this.context = context;
     this.group = group;
     this.ownSteps = schema.fingerprints();
@@ -138,6 +142,12 @@ final class Statements implements AutoCloseable {
     if (strict != null) {
       strict.beginEntry(/* isAfterUndo= */ true);
     }
+  }
+
+  /** The heap that the open transaction holds; {@link Long#MAX_VALUE} if it must end now. */
+  long transactionBytes() {
+    // The commit then fails the batch, also if apply or onTime has caught the failure.
+    return commitsEachBatch || sql.hasFailed() ? Long.MAX_VALUE : journal.heldBytes();
   }
 
   void commit() throws SQLException {

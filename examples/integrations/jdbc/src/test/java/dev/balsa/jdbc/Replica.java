@@ -119,6 +119,10 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
     }
   }
 
+  void allowLongTransactions() {
+    machineControl().orElseThrow().transactions().orElseThrow().commitAbove(2 << 20);
+  }
+
   Replica restart(String... appended) throws IOException {
     flush().toCompletableFuture().join();
     close();

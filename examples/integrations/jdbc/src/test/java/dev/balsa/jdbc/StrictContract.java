@@ -535,6 +535,7 @@ abstract class StrictContract {
       List<String> results = new ArrayList<>();
       for (int next = 0, end; next < entries.size(); next = end) {
         end = Math.min(entries.size(), next + 1 + random.nextInt(50));
+        replica.allowLongTransactions();
         results.addAll(replica.batch(entries.subList(next, end).toArray(byte[][]::new)));
         int event = random.nextInt(3);
         if (event == 0) {

@@ -9,9 +9,11 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.durable.Failures;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Read;
@@ -55,6 +57,9 @@ public final class GroupApplier<R> {
 
   private static final String REPLACED = "this member's state is being replaced by a peer's";
 
+  private static final String NOT_COMMITTED =
+      "this replica's database has failed to commit; retry, or use another member";
+
   private final HostContext context;
   private final ApplyWorker worker;
   private final GroupHealth health;
@@ -69,6 +74,9 @@ public final class GroupApplier<R> {
 
   /** Null if the state is in memory. */
   private DurableMachine durable;
+
+  /** Null unless the machine is typed and durable. */
+  private OpenTransaction transaction;
 
   /** The last view of an in-memory state; null if none was taken. */
   private SnapshotView view;
@@ -122,6 +130,29 @@ public final class GroupApplier<R> {
   public void use(DurableMachine durable) {
     this.durable = durable;
     loader.durable = durable;
+    machine
+        .machineControl()
+        .flatMap(MachineControl::transactions)
+        .ifPresent(
+            open -> transaction = new OpenTransaction(context, health, open, this::onCommitFailed));
+  }
+
+  /** The part that commits an idle database's transaction; null if the group needs none. */
+  public GroupPart idleCommits() {
+    return transaction;
+  }
+
+  /** The transaction is lost, so nothing may be served until its batches are applied again. */
+  private void onCommitFailed(Throwable cause) {
+    if (group.isOut()) {
+      LOG.warn("group {}: cannot commit; the next start replays the log", health.id(), cause);
+    } else if (!durable.maybeDiscard(cause)) {
+      if (Failures.isTransient(cause)) {
+        recovery.report(cause);
+      } else {
+        health.fail("the state machine could not commit up to index " + applied, cause);
+      }
+    }
   }
 
   /** Null if the state is in memory. For any thread. */
@@ -294,12 +325,7 @@ public final class GroupApplier<R> {
     try {
       requireIntact(entries);
       if (batch.size() > 0) {
-        if (durable != null) {
-          durable.onApplying(batch);
-        }
-        long before = context.clock.nanoTime();
-        machine.apply(batch);
-        context.metrics.applyNanos.record(context.clock.nanoTime() - before);
+        applyCommands(batch);
       }
     } catch (Throwable e) {
       batch.endUnknown(onApplyFailed(entries, batch, e));
@@ -315,6 +341,22 @@ public final class GroupApplier<R> {
     batch.succeed();
     servePark();
     return true;
+  }
+
+  private void applyCommands(CommandBatch<R> batch) {
+    if (durable != null) {
+      durable.onApplying(batch);
+    }
+    long before = context.clock.nanoTime();
+    if (transaction != null) {
+      transaction.beforeBatch(before);
+    }
+    machine.apply(batch);
+    long elapsed = context.clock.nanoTime() - before;
+    context.metrics.applyNanos.record(elapsed);
+    if (transaction != null) {
+      transaction.afterBatch(elapsed);
+    }
   }
 
   /** Returns why the batch's proposals have no outcome. */
@@ -503,7 +545,13 @@ public final class GroupApplier<R> {
       view.release();
     }
     if (durable != null) {
-      health.runClose(durable::close);
+      health.runClose(
+          () -> {
+            if (transaction != null) {
+              transaction.commit();
+            }
+            durable.close();
+          });
     }
   }
 
@@ -552,6 +600,11 @@ public final class GroupApplier<R> {
   void serve(ReadBatch batch) {
     if (health.suspension().isSuspended()) {
       batch.serve(applied, obstacle);
+      return;
+    }
+    // A query may use the database's files or another connection, which show only commits.
+    if (transaction != null && !transaction.commit()) {
+      batch.serve(applied, () -> new Refusal(Refusal.Reason.RESTORING, 0, NOT_COMMITTED));
       return;
     }
     // A batch holds reads of one kind.

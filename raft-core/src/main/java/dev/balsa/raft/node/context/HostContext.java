@@ -59,6 +59,9 @@ public final class HostContext {
   /** Numbers the polls of members, likewise. */
   public final AtomicLong pollsSent = new AtomicLong();
 
+  /** The heap that the databases of all groups hold for their open transactions. */
+  public final AtomicLong uncommittedBytes = new AtomicLong();
+
   /** Reaches every loop. */
   public final Broadcast loops = new Broadcast();
 

@@ -238,6 +238,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             placement,
             new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
             new ParkedReads(context, this, core, applier),
+            applier.idleCommits(),
             leases,
             leaderTerm);
     this.requestHandler = this::onRequest;

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.apply;
+
+import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides for how many batches a database keeps one transaction open. The log is durable and is
+ * compacted only up to a flush, so it can replay a transaction that is lost.
+ *
+ * <p><b>Threads.</b> The group's apply tasks; the methods of {@link GroupPart} are the loop's.
+ */
+@NullMarked
+final class OpenTransaction implements GroupPart {
+  /** The heap that the open transactions of one group, and of all groups of a host, may hold. */
+  private static final long MAX_GROUP_BYTES = 2 << 20;
+
+  private static final long MAX_HOST_BYTES = 16 << 20;
+
+  /** Bounds how far the database's files lag. */
+  private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** Bounds the work that a rejected command or a crash repeats. */
+  private static final long MAX_WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  private final HostContext context;
+  private final GroupHealth health;
+  private final MachineControl.Transactions machine;
+  private final Consumer<Throwable> onFailure;
+
+  /** This group's part of {@link HostContext#uncommittedBytes}; 0 without an open transaction. */
+  private volatile long bytes;
+
+  private volatile boolean isTickQueued;
+  private boolean hasAppliedSinceTick;
+  private long beganNanos;
+  private long workNanos;
+
+  OpenTransaction(
+      HostContext context,
+      GroupHealth health,
+      MachineControl.Transactions machine,
+      Consumer<Throwable> onFailure) {
+    this.context = context;
+    this.health = health;
+    this.machine = machine;
+    this.onFailure = onFailure;
+  }
+
+  void beforeBatch(long nowNanos) {
+    count(machine.uncommittedBytes()); // a flush or a checkpoint may have committed
+    if (bytes == 0) {
+      beganNanos = nowNanos;
+      workNanos = 0;
+    }
+    // A replay must meet a full disk or a failed entry again, before the replica serves.
+    boolean isDue =
+        health.suspension().isSuspended()
+            || nowNanos - beganNanos >= MAX_AGE_NANOS
+            || workNanos >= MAX_WORK_NANOS;
+    long free = MAX_HOST_BYTES - context.uncommittedBytes.get();
+    machine.commitAbove(isDue ? 0 : Math.min(MAX_GROUP_BYTES, bytes + free));
+  }
+
+  void afterBatch(long elapsedNanos) {
+    workNanos += elapsedNanos;
+    hasAppliedSinceTick = true;
+    count(machine.uncommittedBytes());
+  }
+
+  /** Commits what is open, if the state is sound. Returns false if the commit has failed. */
+  boolean commit() {
+    if (bytes == 0) {
+      return true;
+    }
+    count(0);
+    // A reported fault may have undone a part of the transaction. Corrupt files stay as they are.
+    if (!health.suspension().isStateIntact() || health.stateFence().isRaised()) {
+      return true;
+    }
+    try {
+      machine.commit();
+      return true;
+    } catch (Throwable e) {
+      onFailure.accept(e);
+      return false;
+    }
+  }
+
+  private void count(long current) {
+    if (current != bytes) {
+      context.uncommittedBytes.addAndGet(current - bytes);
+      bytes = current;
+    }
+  }
+
+  @Override
+  public long dueTick() {
+    return bytes > 0 ? EACH_TICK : NEVER;
+  }
+
+  @Override
+  public void onTick(long now) {
+    if (bytes > 0 && !isTickQueued) {
+      isTickQueued = true;
+      health.applies().add(Task.of(this::commitIfIdle));
+    }
+  }
+
+  private void commitIfIdle() {
+    isTickQueued = false;
+    if (!hasAppliedSinceTick) {
+      commit();
+    }
+    hasAppliedSinceTick = false;
+  }
+}
