@@ -87,6 +87,11 @@ public final class MemoryTransport implements Transport {
     return new Introduction(there.self.clusterId(), there.listener.addresses());
   }
 
+  /** Reports that this peer has refused a handshake. */
+  public void reportRefusal(long peer, RefusedHandshake refused) {
+    listener.onRefused(peer, refused);
+  }
+
   /** Where this member listens. */
   public String address() {
     return address;

@@ -3,6 +3,8 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
+import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -33,6 +35,30 @@ class RequestTest {
     assertThat(future).isCompletedWithValue(1);
     assertThat(follower.machine().commands()).containsExactly("a");
     assertThat(follower.host.metrics().proposalsForwarded.value()).isEqualTo(1);
+  }
+
+  @Test
+  void aForwardedCommandSurvivesWhileTheLeaderEvaluatesARefusedHandshake() {
+    forwardDuringRefusalOf(cluster.leader(), cluster.follower());
+  }
+
+  @Test
+  void aForwardedCommandSurvivesWhileItsSenderEvaluatesARefusedHandshake() {
+    TestMember follower = cluster.follower();
+    forwardDuringRefusalOf(follower, follower);
+  }
+
+  private void forwardDuringRefusalOf(TestMember refused, TestMember follower) {
+    long third = cluster.other(cluster.leader(), follower).id;
+    refused.held.add("fetch");
+    refused.transport.reportRefusal(third, RefusedHandshake.of(HandshakeRefusal.OLDER_COPY));
+    CompletableFuture<Integer> future = follower.node().propose(Tally.command("a"));
+    cluster.tick(1);
+    assertThat(refused.machine().commands()).as("applied before the evaluation").isEmpty();
+
+    refused.held.clear();
+    cluster.tickUntilDone(future);
+    assertThat(future).isCompletedWithValue(1);
   }
 
   @Test

@@ -5,6 +5,8 @@ import dev.balsa.raft.message.HostHeartbeat;
 import dev.balsa.raft.message.LogCheck;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.message.ProposeResponse;
 import dev.balsa.raft.message.Replacement;
 import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.EntryId;
@@ -171,16 +173,27 @@ public final class PeerGate implements Transport.Listener {
       return;
     }
     // A directory with a finding must promise nothing in the time until the host stops.
-    if (at == null || !context.directory.isTrusted()) {
+    boolean isTrusted = context.directory.isTrusted();
+    if (at == null || !(isTrusted || isForwarding(message))) {
       return;
     }
-    maybeAnswerStranger(message);
+    if (isTrusted) {
+      maybeAnswerStranger(message);
+    }
     if (context.directory.hasFinding(group) || !at.access().admits(message)) {
       return;
     }
     if (!at.offer(message)) {
       context.metrics.messagesDropped.incrementAndGet();
     }
+  }
+
+  /**
+   * These pass while a peer's refusal is being evaluated, because they are never sent again. Like a
+   * local command they promise nothing: a commit needs the messages that are still dropped.
+   */
+  private static boolean isForwarding(Message message) {
+    return message instanceof Propose || message instanceof ProposeResponse;
   }
 
   /** Whether the host answers this query about a group's history, and not the group's core. */
