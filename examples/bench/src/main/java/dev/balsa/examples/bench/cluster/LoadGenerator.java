@@ -34,7 +34,9 @@ import org.HdrHistogram.Histogram;
  * more than one core would measure itself on the machine it shares with the servers.
  */
 public final class LoadGenerator implements AutoCloseable {
-  private static final Duration CONNECT = Duration.ofSeconds(5);
+  /** Includes the class loading of a first call. A refused connection fails at once. */
+  private static final Duration CONNECT = Duration.ofSeconds(60);
+
   private static final Duration DRAIN = Duration.ofSeconds(15);
   private static final long PAUSE_AFTER_ERROR_MILLIS = 10;
 

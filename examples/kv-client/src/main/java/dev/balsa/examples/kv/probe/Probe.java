@@ -98,15 +98,15 @@ public final class Probe {
 
   private static int await(Duration limit, Map<Integer, String> targets)
       throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + limit.toNanos();
     Map<Integer, String> sick =
-        askAll(targets, (number, channel) -> awaitRead(number, channel, deadlineNanos));
+        askAll(targets, (number, channel) -> awaitRead(number, channel, limit));
     sick.values().forEach(System.out::println);
     return sick.isEmpty() ? 0 : 1;
   }
 
   /** Null once a read has worked; after the deadline, the last reason why none did. */
-  private static String awaitRead(int number, ManagedChannel channel, long deadlineNanos) {
+  private static String awaitRead(int number, ManagedChannel channel, Duration limit) {
+    long deadlineNanos = System.nanoTime() + limit.toNanos();
     while (true) {
       String failure = tryRead(channel);
       if (failure == null) {
@@ -244,7 +244,7 @@ public final class Probe {
       Map<Integer, String> targets, Consumer<ClusterGrpc.ClusterBlockingStub> change) {
     String problem = "";
     for (String target : targets.values()) {
-      ManagedChannel channel = NettyChannelBuilder.forTarget(target).usePlaintext().build();
+      ManagedChannel channel = open(target);
       try {
         change.accept(
             ClusterGrpc.newBlockingStub(channel)
@@ -285,7 +285,7 @@ public final class Probe {
       String target,
       BiFunction<Integer, ManagedChannel, String> question,
       Map<Integer, String> answers) {
-    ManagedChannel channel = NettyChannelBuilder.forTarget(target).usePlaintext().build();
+    ManagedChannel channel = open(target);
     try {
       String answer = question.apply(number, channel);
       if (answer != null) {
@@ -294,6 +294,22 @@ public final class Probe {
     } finally {
       channel.shutdownNow();
     }
+  }
+
+  /**
+   * A process's first call loads hundreds of classes, which on a busy machine can use up a deadline
+   * before anything is sent. A call that has already expired loads them, and begins to connect.
+   */
+  private static ManagedChannel open(String target) {
+    ManagedChannel channel = NettyChannelBuilder.forTarget(target).usePlaintext().build();
+    try {
+      KVGrpc.newBlockingStub(channel)
+          .withDeadlineAfter(0, TimeUnit.MILLISECONDS)
+          .range(RangeRequest.newBuilder().setKey(HEALTH_KEY).build());
+    } catch (StatusRuntimeException expected) {
+      // It says nothing about the member.
+    }
+    return channel;
   }
 
   private static String reason(StatusRuntimeException e) {
