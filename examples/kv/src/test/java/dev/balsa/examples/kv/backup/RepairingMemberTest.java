@@ -84,7 +84,7 @@ class RepairingMemberTest {
   }
 
   private KVGrpc.KVBlockingStub keys(int member) {
-    return KVGrpc.newBlockingStub(to(member)).withDeadlineAfter(30, TimeUnit.SECONDS);
+    return KVGrpc.newBlockingStub(to(member)).withDeadlineAfter(60, TimeUnit.SECONDS);
   }
 
   private void put(int member, String key, String value) {

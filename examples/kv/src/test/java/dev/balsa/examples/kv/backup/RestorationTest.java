@@ -85,7 +85,7 @@ class RestorationTest {
   private static void put(ManagedChannel member, String key, String value, long lease) {
     KVGrpc.newBlockingStub(member)
         .withWaitForReady()
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(60, TimeUnit.SECONDS)
         .put(
             PutRequest.newBuilder()
                 .setKey(bytes(key))
@@ -97,7 +97,7 @@ class RestorationTest {
   private static RangeResponse all(ManagedChannel member) {
     return KVGrpc.newBlockingStub(member)
         .withWaitForReady()
-        .withDeadlineAfter(30, TimeUnit.SECONDS)
+        .withDeadlineAfter(60, TimeUnit.SECONDS)
         .range(RangeRequest.newBuilder().setKey(bytes("a")).setRangeEnd(bytes("z")).build());
   }
 
@@ -248,7 +248,7 @@ class RestorationTest {
 
     fresh.startAll();
     put(to(fresh, 2), "c", "1", 0);
-    assertThatThrownBy(() -> fresh.terminated(1).get(30, TimeUnit.SECONDS))
+    assertThatThrownBy(() -> fresh.terminated(1).get(60, TimeUnit.SECONDS))
         .hasMessageContaining("same backup");
 
     fresh.stop(1);

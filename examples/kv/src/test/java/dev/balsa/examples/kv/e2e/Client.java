@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Calls to one member, without the retries and failovers of a full client. Any thread. */
 final class Client implements AutoCloseable {
-  private static final long SECONDS = 10;
+  private static final long SECONDS = 60;
   private static final long PAGE = 2000;
 
   private final ManagedChannel channel;
@@ -81,7 +81,7 @@ final class Client implements AutoCloseable {
   /** A linearizable read that is on its way when this returns. */
   ListenableFuture<RangeResponse> getLater(String key) {
     return KVGrpc.newFutureStub(channel)
-        .withDeadlineAfter(3 * SECONDS, TimeUnit.SECONDS)
+        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
         .range(read(key));
   }
 

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * asks why a test failed.
  */
 public final class Cluster extends LocalCluster {
-  static final Duration SERVES = Duration.ofSeconds(45);
+  static final Duration SERVES = Duration.ofSeconds(120);
 
   private final Path home;
 

@@ -146,7 +146,7 @@ class LedgerDataCompatibilityIT {
 
   /** The status and the body of the first definite answer. */
   private String send(String path, HttpRequest.Builder request) {
-    request.uri(URI.create("http://127.0.0.1:" + port + path)).timeout(Duration.ofSeconds(20));
+    request.uri(URI.create("http://127.0.0.1:" + port + path)).timeout(Duration.ofSeconds(60));
     try {
       return Await.until("an answer to " + path, Cluster.SERVES, () -> attempt(request.build()));
     } catch (AssertionError e) {

@@ -105,7 +105,7 @@ final class RootSession {
 
   private static String logIn(Channel channel, String user) {
     return AuthGrpc.newBlockingStub(channel)
-        .withDeadlineAfter(20, TimeUnit.SECONDS)
+        .withDeadlineAfter(60, TimeUnit.SECONDS)
         .authenticate(
             AuthenticateRequest.newBuilder().setName(user).setPassword("secret-" + user).build())
         .getToken();

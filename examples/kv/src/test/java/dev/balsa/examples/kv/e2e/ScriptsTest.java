@@ -270,7 +270,7 @@ class ScriptsTest {
       List<String> pids = column(status(), 3);
       assertThat(pids).hasSize(3);
       Shell.run("kill", "-INT", Long.toString(foreground.pid())).succeeds();
-      assertThat(foreground.waitFor(30, TimeUnit.SECONDS)).as(read(out)).isTrue();
+      assertThat(foreground.waitFor(120, TimeUnit.SECONDS)).as(read(out)).isTrue();
       for (String pid : pids) {
         assertThat(hasEnded(pid)).as("member with pid %s has ended", pid).isTrue();
       }

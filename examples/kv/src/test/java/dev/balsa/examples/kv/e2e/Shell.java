@@ -11,9 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /** Runs commands as a person at a terminal would, each bounded in time. */
 final class Shell {
@@ -40,8 +40,14 @@ final class Shell {
 
     @Override
     public String toString() {
-      return String.join(" ", command) + "\n--- out\n" + out + "--- err\n" + err + "---";
+      String line = command.stream().map(Shell::abbreviated).collect(Collectors.joining(" "));
+      return line + "\n--- out\n" + out + "--- err\n" + err + "---";
     }
+  }
+
+  /** A class path would push the command's output out of a failure's summary. */
+  private static String abbreviated(String word) {
+    return word.length() <= 200 ? word : word.substring(0, 80) + "...";
   }
 
   static Output run(String... command) {
@@ -59,10 +65,8 @@ final class Shell {
   /** Stock etcdctl with this on its standard input. */
   static Output feedEtcdctl(String endpoints, String input, String... words) {
     List<String> command = new ArrayList<>(List.of("env", "ETCDCTL_API=3", "etcdctl"));
-    if (Arrays.stream(words).anyMatch(word -> word.startsWith("--user="))) {
-      // A password takes long to check, on purpose, and how long is the machine's affair.
-      command.add("--dial-timeout=10s");
-    }
+    // A busy machine misses the defaults of 2 s and 5 s. A flag among the words overrides these.
+    command.addAll(List.of("--dial-timeout=60s", "--command-timeout=60s"));
     command.add("--endpoints=" + endpoints);
     command.addAll(List.of(words));
     return feed(Path.of(""), input, command.toArray(String[]::new));

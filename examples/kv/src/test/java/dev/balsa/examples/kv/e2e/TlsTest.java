@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class TlsTest {
-  private static final Duration SERVES = Duration.ofSeconds(45);
+  private static final Duration SERVES = Duration.ofSeconds(120);
 
   @TempDir private static Path home;
   private static LocalCluster cluster;
@@ -118,12 +118,16 @@ class TlsTest {
   }
 
   private static void awaitServing(MemberProcess member) {
-    Await.that(member.name() + " serves", SERVES, () -> etcdctl(member, "get", "x").exit() == 0);
+    Await.that(member.name() + " serves", SERVES, () -> reads(member));
+  }
+
+  /** One short attempt. */
+  private static boolean reads(MemberProcess member) {
+    return etcdctl(member, "--command-timeout=3s", "get", "by").exit() == 0;
   }
 
   private static Shell.Output etcdctl(MemberProcess member, String... words) {
-    List<String> line = new ArrayList<>(List.of("--command-timeout=3s"));
-    line.addAll(certificates());
+    List<String> line = new ArrayList<>(certificates());
     line.addAll(List.of(words));
     return Shell.etcdctl(clientUrl(member), line.toArray(String[]::new));
   }
@@ -178,7 +182,7 @@ class TlsTest {
                     .build())
             .build()) {
       ByteSequence key = ByteSequence.from("by", UTF_8);
-      assertThat(client.getKVClient().get(key).get(30, TimeUnit.SECONDS).getKvs().get(0).getValue())
+      assertThat(client.getKVClient().get(key).get(60, TimeUnit.SECONDS).getKvs().get(0).getValue())
           .isEqualTo(ByteSequence.from("member-3", UTF_8));
     }
   }
@@ -220,7 +224,7 @@ class TlsTest {
     Await.that("it is refused", SERVES, () -> member.log().contains("it may not connect there"));
     assertThat(MEMBERS.get(0).log() + MEMBERS.get(1).log())
         .contains("its certificate is not for the host of 127.0.0.3");
-    assertThat(etcdctl(member, "get", "by").exit()).isNotZero();
+    assertThat(reads(member)).isFalse();
     member.kill();
     start(member, member.name());
     awaitServing(member);

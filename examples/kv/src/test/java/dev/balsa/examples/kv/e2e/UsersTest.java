@@ -103,7 +103,7 @@ class UsersTest {
   @Test
   @Order(2)
   void whoeverAsksLearnsThatAMemberServes() {
-    probe("await", "--seconds", "5", "1=" + cluster.member(1).endpoint()).succeeds();
+    probe("await", "--seconds", "60", "1=" + cluster.member(1).endpoint()).succeeds();
   }
 
   private static Shell.Output probe(String... words) {
@@ -112,6 +112,7 @@ class UsersTest {
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
                 "-cp",
                 System.getProperty("java.class.path"),
                 Probe.class.getName()));

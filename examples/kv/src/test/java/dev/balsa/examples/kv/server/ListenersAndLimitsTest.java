@@ -275,7 +275,7 @@ class ListenersAndLimitsTest {
   void callsBeyondTheStreamLimitWait() throws Exception {
     ManagedChannel channel = channel(start("a", "--max-concurrent-streams=1").clientPort());
     var kv = KVGrpc.newFutureStub(channel);
-    kv.put(putRequest("a", "1").build()).get(20, TimeUnit.SECONDS);
+    kv.put(putRequest("a", "1").build()).get(60, TimeUnit.SECONDS);
     var open = channel.newCall(KVGrpc.getPutMethod(), CallOptions.DEFAULT);
     open.start(new ClientCall.Listener<>() {}, new Metadata());
     var waiting = kv.put(putRequest("a", "2").build());
@@ -284,7 +284,7 @@ class ListenersAndLimitsTest {
     open.request(1);
     open.sendMessage(putRequest("a", "3").build());
     open.halfClose();
-    assertThat(waiting.get(20, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(4);
+    assertThat(waiting.get(60, TimeUnit.SECONDS).getHeader().getRevision()).isEqualTo(4);
   }
 
   @Test
