@@ -128,12 +128,17 @@
     <!-- Newer JDKs ask that native access be granted by name; 17 knows the flag too. -->
     <!-- The JVM's statistics file is mapped into memory; on a busy disk, writing to it pauses all threads for seconds. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+PerfDisableSharedMem</test.jvm.args>
-    <!-- So many test classes run at once, each in a JVM of its own; -Dtest.forks=1 keeps their output apart. -->
+    <!-- So many test classes run at once, each in a JVM of its own. -->
     <test.forks>2</test.forks>
+    <!-- What a test class prints goes to target/*-reports/CLASS-output.txt. Failures still reach the console. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- For JVMs that run through much code and end before the optimising compiler has paid for itself. -->
     <quick.compiler>-XX:TieredStopAtLevel=1</quick.compiler>
     <!-- For those that live for a minute: with little inlined, optimising takes half the time and gains nearly as much. -->
     <test.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=5</test.compiler>
+    <!-- For those that simulate or enumerate faults for minutes. maelstrom/simulator/jvm.options explains the options. -->
+    <search.compiler>-XX:InlineSmallCode=500 -XX:FreqInlineSize=50 -XX:MaxInlineLevel=6 -XX:TypeProfileMajorReceiverPercent=30 -XX:LoopUnrollLimit=0 -XX:-LoopUnswitching -XX:-PartialPeelLoop -XX:-RangeCheckElimination -XX:-UseSuperWord -XX:LoopOptsCount=5 -XX:-SplitIfBlocks -XX:-UseLoopPredicate -XX:-UseProfiledLoopPredicate -XX:PerMethodTrapLimit=0 -XX:PerBytecodeTrapLimit=0 -Xmn256m ${huge.pages}</search.compiler>
+    <huge.pages/>
     <!-- Set by JaCoCo in the modules that measure coverage. -->
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
@@ -738,8 +743,33 @@
         <test.left.out>slow,extended</test.left.out>
         <surefire.excludesFile>${maven.multiModuleProjectDirectory}/.ci/searches.txt</surefire.excludesFile>
         <test.compiler>${quick.compiler}</test.compiler>
+        <search.compiler>${quick.compiler}</search.compiler>
         <jacoco.skip>true</jacoco.skip>
         <skipE2e>true</skipE2e>
+      </properties>
+    </profile>
+    <!-- Tests that are chosen with -Dtest print to the console. -->
+    <profile>
+      <id>chosen-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+      </properties>
+    </profile>
+    <!-- JVMs on other systems do not know this option. -->
+    <profile>
+      <id>linux</id>
+      <activation>
+        <os>
+          <name>linux</name>
+        </os>
+      </activation>
+      <properties>
+        <huge.pages>-XX:+UseTransparentHugePages -Xlog:pagesize=off</huge.pages>
       </properties>
     </profile>
     <!-- NullAway's JSpecify mode also checks type arguments and array elements. It needs the javac of JDK 22 or newer. -->

@@ -17,7 +17,7 @@
   <properties>
     <release.skip>false</release.skip>
     <jar.directory>${project.build.directory}/main</jar.directory>
-    <test.compiler>${quick.compiler}</test.compiler>
+    <test.compiler>${search.compiler}</test.compiler>
   </properties>
 
   <dependencies>
