@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.model.RaftConfig;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
@@ -135,11 +136,11 @@ public record NodeOptions(
     Objects.requireNonNull(tick, "tick");
     Objects.requireNonNull(requestTimeout, "requestTimeout");
     require(
-        tick.compareTo(Duration.ofMillis(1)) >= 0,
+        tick.compareTo(Duration.ofMillis(1)) >= 0, "tick",
         "tick must be at least 1 ms (tick=" + tick + ")");
     requireAtLeast("requestTimeout", requestTimeout, "tick", tick);
     require(
-        requestTimeout.compareTo(MAX_TIMEOUT) <= 0,
+        requestTimeout.compareTo(MAX_TIMEOUT) <= 0, "requestTimeout",
         "requestTimeout must be at most 365 days (requestTimeout=" + requestTimeout + ")");
     requireAtLeast("inboxCapacity", inboxCapacity, 1);
     requireAtLeast("maxCommandBytes", maxCommandBytes, 1);
@@ -163,7 +164,7 @@ public record NodeOptions(
     requireAtLeast("scrubBytesPerSecond", scrubBytesPerSecond, 0);
     Objects.requireNonNull(stateCheckInterval, "stateCheckInterval");
     require(
-        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0,
+        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0, "stateCheckInterval",
         "stateCheckInterval must be 0 (never) to 365 days (stateCheckInterval="
             + stateCheckInterval
             + ")");
@@ -298,13 +299,13 @@ public record NodeOptions(
 
   private static void requireAtLeast(String option, long value, long least) {
     require(
-        value >= least, option + " must be at least " + least + " (" + option + "=" + value + ")");
+        value >= least, option, option + " must be at least " + least + " (" + option + "=" + value + ")");
   }
 
   private static <T extends Comparable<T>> void requireAtLeast(
       String option, T value, String other, T least) {
     require(
-        value.compareTo(least) >= 0,
+        value.compareTo(least) >= 0, option,
         option
             + " must be at least "
             + other
@@ -319,9 +320,9 @@ public record NodeOptions(
             + ")");
   }
 
-  private static void require(boolean holds, String rule) {
+  private static void require(boolean holds, String option, String rule) {
     if (!holds) {
-      throw new IllegalArgumentException(rule);
+      throw new InvalidOptionException(option, rule);
     }
   }
 

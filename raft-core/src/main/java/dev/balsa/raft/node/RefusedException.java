@@ -6,11 +6,20 @@ import dev.balsa.raft.model.Refusal;
 
 /** Definite: nothing was or will be applied by this request, so it is safe to try again. */
 public final class RefusedException extends RaftException {
+  /** The {@link #code} of a leader's refusal of a change after which too few voters would answer. */
+  public static final String NO_REACHABLE_QUORUM = "NO_REACHABLE_QUORUM";
+
+  /** The {@link #code} of a refusal to raise the application version above what a member supports. */
+  public static final String UNSUPPORTED_VERSION = "UNSUPPORTED_VERSION";
+
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;
   private final Refusal.Reason reason;
   private final boolean isSustainedOverload;
+
+  /** Null in an instance that an earlier release has serialized. */
+  private final String code;
 
   public RefusedException(Refusal refusal) {
     this(refusal, false);
@@ -18,11 +27,21 @@ public final class RefusedException extends RaftException {
 
   /** See {@link #isSustainedOverload}. */
   public RefusedException(Refusal refusal, boolean isSustainedOverload) {
+    this(refusal, isSustainedOverload, "");
+  }
+
+  /** A refusal with a {@link #code}. */
+  public RefusedException(Refusal refusal, String code) {
+    this(refusal, false, code);
+  }
+
+  private RefusedException(Refusal refusal, boolean isSustainedOverload, String code) {
     super(
         refusal.reason()
             + (refusal.detail().isEmpty() ? "" : ": " + refusal.detail())
             + (refusal.leader() == 0 ? "" : ", leader " + MemberId.text(refusal.leader())));
     this.refusal = refusal;
+    this.code = code;
     this.reason = refusal.reason();
     this.isSustainedOverload = isSustainedOverload;
   }
@@ -55,5 +74,10 @@ public final class RefusedException extends RaftException {
   @Override
   public String reasonName() {
     return String.valueOf(reason);
+  }
+
+  @Override
+  public String code() {
+    return code == null ? "" : code;
   }
 }

@@ -59,12 +59,14 @@ final class VersionRaise {
     } else if (obstacle.isEmpty()) {
       then(node.proposeNoCopy(polls.control().versionEntry(version)), () -> result.complete(null));
     } else if (ticksLeft == 0) {
+      boolean isUnsupported =
+          poll.answers.values().stream().anyMatch(answer -> answer.supportedVersion() < version);
       result.completeExceptionally(
           new RefusedException(
               new Refusal(
                   Refusal.Reason.INVALID_CHANGE,
                   status.leader(),
-                  "cannot raise the application version to " + version + ": " + obstacle)));
+                  "cannot raise the application version to " + version + ": " + obstacle), isUnsupported ? RefusedException.UNSUPPORTED_VERSION : ""));
     } else {
       if (status.membership().featureLevel() >= MachineControl.FEATURE_LEVEL) {
         group.post(poll::ask);

@@ -131,7 +131,11 @@ class RuntimeGroupsTest {
     int recoveries = member.disk.recoveries();
     member.machines.get(2L).poison = "x";
     failureOf(member.nodes.get(2L).propose(Tally.command("x")));
-    assertThat(failureOf(member.host.deleteGroup(2))).hasMessageContaining("still a member");
+    assertThat(failureOf(member.host.deleteGroup(2)))
+        .isInstanceOfSatisfying(
+            DeletionRefusedException.class,
+            e -> assertThat(e.reason()).isEqualTo(DeletionRefusedException.Reason.STILL_A_MEMBER))
+        .hasMessageContaining("still a member");
     await(member.host.forceDeleteGroup(2));
     assertThat(member.disk.recoveries()).isEqualTo(recoveries);
   }

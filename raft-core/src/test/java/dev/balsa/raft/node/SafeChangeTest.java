@@ -148,6 +148,8 @@ class SafeChangeTest {
     // The first comes before the leader has noticed anything.
     assertRefused(CHANGE.remove(up), Reason.INVALID_CHANGE, "and only [" + leader.id + "] can be");
     assertRefused(CHANGE.demote(up), Reason.INVALID_CHANGE, "no reachable quorum");
+    assertThat(RaftException.from(OutcomeTest.failure(change(CHANGE.demote(up)))).code())
+        .isEqualTo(RefusedException.NO_REACHABLE_QUORUM);
     assertRefused(CHANGE.remove(leader.id), Reason.INVALID_CHANGE, "no reachable quorum");
     assertRefused(CHANGE.updateContext(up, "typo"), Reason.INVALID_CHANGE, "address changes");
     assertThat(begin(CHANGE.updateContext(up, "m" + up + "\na note"))).isCompleted();

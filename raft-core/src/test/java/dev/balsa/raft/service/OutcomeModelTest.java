@@ -52,6 +52,24 @@ class OutcomeModelTest {
   }
 
   @Test
+  void anUnknownOutcomeIsRepeatedOnlyIfIdempotent() {
+    Exception unknown = new CompletionException(new OutcomeUnknownException("no reply"));
+    Exception refused = new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0));
+
+    assertThat(mayRepeat(unknown, true)).isTrue();
+    assertThat(mayRepeat(unknown, false)).isFalse();
+    assertThat(mayRepeat(refused, false)).isTrue();
+    assertThat(mayRepeat(new TimeoutException(), true)).isFalse();
+  }
+
+  /** The example of the manual. */
+  private static boolean mayRepeat(Exception e, boolean isIdempotent) {
+    RaftException failure = RaftException.from(e);
+    boolean sendAgain = failure.isRetryable() && (isIdempotent || !failure.mayHaveEffect());
+    return sendAgain;
+  }
+
+  @Test
   void aForeignExceptionPromisesNothingEvenIfARefusalCausedIt() {
     Exception refusal = new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0));
     for (Exception foreign : List.of(new TimeoutException(), new IllegalStateException(refusal))) {

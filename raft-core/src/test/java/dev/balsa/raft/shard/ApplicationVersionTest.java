@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RefusedException;
 import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -36,7 +38,9 @@ class ApplicationVersionTest {
     hosts.deploy(4, 2);
     hosts.deploy(2, 1);
     assertThat(hosts.failureOf(hosts.on(1).raiseVersion(2)))
-        .hasMessageContaining("member 2 supports only version 1");
+        .hasMessageContaining("member 2 supports only version 1")
+        .extracting(failure -> RaftException.from(failure).code())
+        .isEqualTo(RefusedException.UNSUPPORTED_VERSION);
     hosts.deploy(2, 2);
     hosts.await(hosts.on(4).raiseVersion(2));
     assertThat(hosts.propose(3, new Leases.Negate())).isEqualTo(-5);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.Address;
@@ -218,8 +219,7 @@ public final class NettyTransport implements Transport {
           && !isPlaintext
           && !options.hasUnixSockets
           && !address.isLoopback()) {
-        throw new IllegalArgumentException(
-            "other machines can reach "
+        throw new InvalidOptionException("tls", "other machines can reach "
                 + address
                 + ", and nobody would have to prove that it is a member: give certificates with"
                 + " tls(...), or say plaintext() if you trust the network");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.netty.wire.SnapshotFrames;
 import io.netty.channel.Channel;
@@ -59,7 +60,7 @@ public final class TransportOptions {
    */
   public TransportOptions eventLoops(ScheduledExecutorService loops) {
     if (!(loops instanceof EventLoopGroup group)) {
-      throw new IllegalArgumentException("eventLoops are Netty's, not " + loops);
+      throw new InvalidOptionException("eventLoops", "eventLoops are Netty's, not " + loops);
     }
     eventLoops = group;
     return this;
@@ -125,7 +126,7 @@ public final class TransportOptions {
    */
   public TransportOptions keepAlive(Duration pingInterval, Duration idleTimeout) {
     if (idleTimeout.compareTo(pingInterval.multipliedBy(2)) < 0) {
-      throw new IllegalArgumentException("idleTimeout is at least twice pingInterval");
+      throw new InvalidOptionException("keepAlive", "idleTimeout is at least twice pingInterval");
     }
     this.pingInterval = positive(pingInterval, "pingInterval");
     this.idleTimeout = idleTimeout;
@@ -138,7 +139,7 @@ public final class TransportOptions {
    */
   public TransportOptions reconnect(Duration min, Duration max) {
     if (max.compareTo(min) < 0) {
-      throw new IllegalArgumentException("the longest wait is at least the shortest");
+      throw new InvalidOptionException("reconnect", "the longest wait is at least the shortest");
     }
     reconnectMin = positive(min, "reconnect");
     reconnectMax = max;
@@ -151,8 +152,7 @@ public final class TransportOptions {
    */
   public TransportOptions snapshotChunkBytes(int bytes) {
     if (bytes > SnapshotFrames.MAX_CHUNK_BYTES) {
-      throw new IllegalArgumentException(
-          "snapshotChunkBytes is at most " + SnapshotFrames.MAX_CHUNK_BYTES + ", not " + bytes);
+      throw new InvalidOptionException("snapshotChunkBytes", "snapshotChunkBytes is at most " + SnapshotFrames.MAX_CHUNK_BYTES + ", not " + bytes);
     }
     snapshotChunkBytes = atLeast(1 << 10, bytes, "snapshotChunkBytes");
     return this;
@@ -181,14 +181,14 @@ public final class TransportOptions {
 
   private static int atLeast(int least, int value, String name) {
     if (value < least) {
-      throw new IllegalArgumentException(name + " is at least " + least + ", not " + value);
+      throw new InvalidOptionException(name, name + " is at least " + least + ", not " + value);
     }
     return value;
   }
 
   private static Duration positive(Duration value, String name) {
     if (value.toMillis() < 1) {
-      throw new IllegalArgumentException(name + " is at least 1 ms, not " + value);
+      throw new InvalidOptionException(name, name + " is at least 1 ms, not " + value);
     }
     return value;
   }

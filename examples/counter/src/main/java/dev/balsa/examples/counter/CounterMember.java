@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -79,13 +80,12 @@ public final class CounterMember {
     try {
       System.out.println(answer.join());
     } catch (CompletionException e) {
-      if (e.getCause() instanceof RefusedException refused) {
-        System.out.println("not done, safe to try again: " + refused.getMessage());
-      } else if (e.getCause() instanceof OutcomeUnknownException unknown) {
-        System.out.println("maybe done, look before trying again: " + unknown.getMessage());
-      } else {
-        throw e;
-      }
+      RaftException failure = RaftException.from(e);
+      String advice =
+          failure.mayHaveEffect()
+              ? "maybe done, look before trying again: "
+              : "not done, safe to try again: ";
+      System.out.println(advice + failure.getMessage());
     }
   }
 }

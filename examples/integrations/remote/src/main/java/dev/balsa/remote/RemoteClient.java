@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.OutcomeUnknownException;
@@ -420,7 +421,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
     private static Duration checked(String name, Duration time) {
       if (time.compareTo(Duration.ofMillis(1)) < 0 || time.compareTo(Duration.ofDays(1)) > 0) {
-        throw new IllegalArgumentException(name + " must be 1 ms to 1 day, but is " + time);
+        throw new InvalidOptionException(name, name + " must be 1 ms to 1 day, but is " + time);
       }
       return time;
     }

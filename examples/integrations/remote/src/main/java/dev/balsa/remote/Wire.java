@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -59,7 +60,7 @@ final class Wire {
 
   static int inRange(String name, int value, int max) {
     if (value < 1 || value > max) {
-      throw new IllegalArgumentException(name + " must be 1 to " + max + ", but is " + value);
+      throw new InvalidOptionException(name, name + " must be 1 to " + max + ", but is " + value);
     }
     return value;
   }
@@ -67,11 +68,10 @@ final class Wire {
   static void checkSecurity(
       boolean hasTls, boolean isPlaintext, boolean isLoopback, String address) {
     if (hasTls && isPlaintext) {
-      throw new IllegalArgumentException("both tls(...) and plaintext() are set; choose one");
+      throw new InvalidOptionException("plaintext", "both tls(...) and plaintext() are set; choose one");
     }
     if (!hasTls && !isPlaintext && !isLoopback) {
-      throw new IllegalArgumentException(
-          address
+      throw new InvalidOptionException("tls", address
               + " is not a loopback address; set tls(...), or plaintext() on a trusted network");
     }
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -163,12 +164,12 @@ public final class Addresses {
             (id, address) -> {
               String problem = isShared(address) ? null : transport.problemOf(address);
               if (problem != null) {
-                throw new IllegalArgumentException("member " + MemberId.text(id) + ": " + problem);
+                throw new InvalidOptionException("bootstrap", "member " + MemberId.text(id) + ": " + problem);
               }
             });
     String conflict = conflictOf(Map.of(), new TreeMap<>(members.addresses()), transport);
     if (conflict != null) {
-      throw new IllegalArgumentException(conflict);
+      throw new InvalidOptionException("bootstrap", conflict);
     }
   }
 }

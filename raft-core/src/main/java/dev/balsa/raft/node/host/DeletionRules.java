@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -41,7 +42,7 @@ final class DeletionRules {
             ? mayBeMember(context.storage.recover(id))
             : !running.isRemoved() && !running.membership().members().isEmpty();
     if (isMember) {
-      throw new IllegalStateException(
+      throw new DeletionRefusedException(DeletionRefusedException.Reason.STILL_A_MEMBER,
           "member "
               + MemberId.text(context.identity.member().id())
               + " is still a member of group "
@@ -89,7 +90,7 @@ final class DeletionRules {
       }
     }
     if (atLevelZero != null && context.storage.deletedGroups().isEmpty()) {
-      throw new IllegalStateException(
+      throw new DeletionRefusedException(DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW,
           "deleting group "
               + id
               + " needs feature level "

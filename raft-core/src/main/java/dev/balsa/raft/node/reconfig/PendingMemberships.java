@@ -54,7 +54,8 @@ public final class PendingMemberships {
 
   private void refuse(MembershipRequest request, Refusal refusal) {
     if (request.leftBehind == null) {
-      endings.end(() -> request.refuse(refusal));
+      String code = request.lacksQuorum ? RefusedException.NO_REACHABLE_QUORUM : "";
+      endings.end(() -> request.fail(new RefusedException(refusal, code)));
     } else {
       // A refusal would promise that nothing has changed.
       endUnknown(request, new RefusedException(refusal).getMessage());

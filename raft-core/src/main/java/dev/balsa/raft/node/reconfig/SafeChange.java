@@ -128,6 +128,7 @@ public final class SafeChange extends CheckedRequest {
         addLearners(status, now);
       }
     } else if (areAnswersDue(now)) {
+      request.lacksQuorum = obstacle == null;
       refuse(invalid(obstacle == null ? effect.describeShortage(reachable) : obstacle));
     }
   }
@@ -205,6 +206,7 @@ public final class SafeChange extends CheckedRequest {
       finish(core.proposeMembership(change));
     } else if (refusal == null) {
       if (areAnswersDue(now)) {
+        request.lacksQuorum = true;
         giveUp(status, invalid(effect.describeShortage(reachable)), now);
       }
     } else if (isTransient(refusal) || refusal.reason() == Refusal.Reason.LEARNER_BEHIND) {

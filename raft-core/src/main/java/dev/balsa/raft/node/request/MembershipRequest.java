@@ -38,6 +38,9 @@ public final class MembershipRequest extends Request<Membership> {
   /** What an earlier step of it has changed, for its error; null if nothing. Set by the loop. */
   public String leftBehind;
 
+  /** Whether it is given up because it would leave no reachable quorum. Set by the loop. */
+  public boolean lacksQuorum;
+
   public MembershipRequest(
       RequestGate gate, Kind kind, MembershipChange change, CompletableFuture<Membership> future) {
     this(gate, kind, change, 0, future);

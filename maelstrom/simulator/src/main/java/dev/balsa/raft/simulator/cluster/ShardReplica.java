@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
+import dev.balsa.raft.node.DeletionRefusedException;
+import java.util.concurrent.CompletionException;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
@@ -350,8 +352,13 @@ final class ShardReplica {
 
   /** A cluster whose founder restarts before all are bound stays at level 0, without tombstones. */
   private boolean isRefusedForFeatureLevel(Throwable failure) {
-    return String.valueOf(failure.getMessage()).contains("needs feature level")
+    return isRefused(failure, DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW)
         && member.host().deletedGroups().isEmpty();
+  }
+
+  private static boolean isRefused(Throwable failure, DeletionRefusedException.Reason reason) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof DeletionRefusedException refused && refused.reason() == reason;
   }
 
   private void onFailed(String what, Throwable failure) {
@@ -364,7 +371,7 @@ final class ShardReplica {
         failure instanceof RaftException
             || member.disk().hasFailed()
             || !world.isSound(member.id())
-            || String.valueOf(failure.getMessage()).contains("still a member")
+            || isRefused(failure, DeletionRefusedException.Reason.STILL_A_MEMBER)
             || isRefusedForFeatureLevel(failure);
     safety.require(
         isExpected,

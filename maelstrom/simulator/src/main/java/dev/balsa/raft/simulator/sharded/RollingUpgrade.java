@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import org.jspecify.annotations.NullMarked;
@@ -77,7 +79,7 @@ final class RollingUpgrade<R> {
                 .verdict()
                 .violated(
                     Property.OUTCOMES, "the version was raised while a host runs the older one");
-          } else if (String.valueOf(failure.get().getMessage()).contains("supports only version")) {
+          } else if (RaftException.from(failure.get()).code().equals(RefusedException.UNSUPPORTED_VERSION)) {
             world.count(ShardEvent.EARLY_RAISE, 0);
           }
           next.run();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.membership;
 
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.server.request.Requests;
@@ -134,7 +135,7 @@ public final class MemberChanges {
       } else {
         // etcd's errors have fixed texts, so the reason goes to the log.
         log.warn("a membership change has failed: {}", cause.getMessage());
-        boolean lacksQuorum = String.valueOf(cause.getMessage()).contains("no reachable quorum");
+        boolean lacksQuorum = RaftException.from(cause).code().equals(RefusedException.NO_REACHABLE_QUORUM);
         outcome.onError(lacksQuorum ? KvError.UNHEALTHY : Requests.errorOf(cause));
       }
     }
