@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.remote.RemoteServer;
@@ -22,4 +23,7 @@ public interface BalsaCustomizer {
 
   /** Changes the remote server; called only if {@code balsa.remote.bind} is set. */
   default void remote(RemoteServer.Builder server) {}
+
+  /** Changes the {@link RemoteClient} bean; called only if the application uses it. */
+  default void client(RemoteClient.Builder client) {}
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.remote.RemoteClient;
+import dev.balsa.remote.Protocol;
 import static dev.balsa.spring.PropertyException.naming;
 import static dev.balsa.spring.PropertyException.namingOption;
 import static dev.balsa.spring.PropertyException.require;
@@ -99,6 +101,20 @@ final class RemoteFactory {
         value >= 1 && value <= max,
         "balsa.remote." + name,
         "must be 1 to " + max + ", but is " + value);
+  }
+
+  /** A client that begins at this host's port, and learns the other hosts there. */
+  <C, R, Q, A> RemoteClient<C, R, Q, A> client(Protocol<C, R, Q, A> protocol) {
+    if (advertised == null) {
+      throw new PropertyException(
+          "balsa.remote.bind", "is not set, and the RemoteClient bean needs it on every host");
+    }
+    RemoteClient.Builder client = RemoteClient.builder(advertised);
+    if (remote.plaintext()) {
+      client.plaintext();
+    }
+    customizers.forEach(customizer -> customizer.client(client));
+    return client.build(protocol);
   }
 
   @Nullable RemoteServer start(RemoteServer.Builder server) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import org.jspecify.annotations.Nullable;
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
@@ -29,9 +31,13 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
   final Function<RaftHost, Shards.Builder<C, R, M>> shards;
   final BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server;
 
+  /** Null if the remote port serves only administration. */
+  final @Nullable Protocol<C, R, ?, ?> protocol;
+
   private ShardedService(
       Function<RaftHost, Shards.Builder<C, R, M>> shards,
-      BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server) {
+      BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server, @Nullable Protocol<C, R, ?, ?> protocol) {
+    this.protocol = protocol;
     this.shards = shards;
     this.server = server;
   }
@@ -44,11 +50,12 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
   public static <C, R, M extends TypedMachine<C, R>> ShardedService<C, R, M> of(
       Codec<C> commands, LongFunction<M> machines) {
     return new ShardedService<C, R, M>(
-        host -> Shards.on(host, commands, machines), RemoteServer::forAdministration);
+        host -> Shards.on(host, commands, machines), RemoteServer::forAdministration, null);
   }
 
   /**
-   * Shards whose remote port also serves commands and queries.
+   * Shards whose remote port also serves commands and queries. The starter then also provides a
+   * {@link RemoteClient} of this protocol, which reaches any shard from any host.
    *
    * @param machines returns a new state machine for a shard id; must not block
    */
@@ -56,7 +63,7 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
       Protocol<C, R, Q, A> protocol, LongFunction<M> machines, QueryHandler<M, Q, A> queries) {
     return new ShardedService<C, R, M>(
         host -> Shards.on(host, protocol.commands(), machines),
-        (host, shards) -> RemoteServer.of(protocol, host, shards, queries));
+        (host, shards) -> RemoteServer.of(protocol, host, shards, queries), protocol);
   }
 
   /**
@@ -69,6 +76,6 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
           settings.accept(builder);
           return builder;
         },
-        server);
+        server, protocol);
   }
 }
