@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.raft.spi.InvalidOptionException;
 import java.lang.reflect.RecordComponent;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -67,13 +68,11 @@ final class PropertyException extends RuntimeException {
     try {
       return step.call();
     } catch (Exception e) {
-      String message = String.valueOf(e.getMessage());
       require(
-          !message.contains("plaintext()"),
+          !(e instanceof InvalidOptionException invalid && invalid.option().equals("tls")),
           property,
-          message
-              .replace("tls(...)", prefix + ".ssl-bundle")
-              .replace("plaintext()", prefix + ".plaintext=true"));
+          "is not a loopback address; set %1$s.ssl-bundle, or %1$s.plaintext=true on a trusted network"
+              .formatted(prefix));
       throw new PropertyException(property, e);
     }
   }
