@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
-import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.model.RaftConfig;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
@@ -136,11 +136,13 @@ public record NodeOptions(
     Objects.requireNonNull(tick, "tick");
     Objects.requireNonNull(requestTimeout, "requestTimeout");
     require(
-        tick.compareTo(Duration.ofMillis(1)) >= 0, "tick",
+        tick.compareTo(Duration.ofMillis(1)) >= 0,
+        "tick",
         "tick must be at least 1 ms (tick=" + tick + ")");
     requireAtLeast("requestTimeout", requestTimeout, "tick", tick);
     require(
-        requestTimeout.compareTo(MAX_TIMEOUT) <= 0, "requestTimeout",
+        requestTimeout.compareTo(MAX_TIMEOUT) <= 0,
+        "requestTimeout",
         "requestTimeout must be at most 365 days (requestTimeout=" + requestTimeout + ")");
     requireAtLeast("inboxCapacity", inboxCapacity, 1);
     requireAtLeast("maxCommandBytes", maxCommandBytes, 1);
@@ -164,7 +166,8 @@ public record NodeOptions(
     requireAtLeast("scrubBytesPerSecond", scrubBytesPerSecond, 0);
     Objects.requireNonNull(stateCheckInterval, "stateCheckInterval");
     require(
-        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0, "stateCheckInterval",
+        !stateCheckInterval.isNegative() && stateCheckInterval.compareTo(MAX_TIMEOUT) <= 0,
+        "stateCheckInterval",
         "stateCheckInterval must be 0 (never) to 365 days (stateCheckInterval="
             + stateCheckInterval
             + ")");
@@ -299,13 +302,16 @@ public record NodeOptions(
 
   private static void requireAtLeast(String option, long value, long least) {
     require(
-        value >= least, option, option + " must be at least " + least + " (" + option + "=" + value + ")");
+        value >= least,
+        option,
+        option + " must be at least " + least + " (" + option + "=" + value + ")");
   }
 
   private static <T extends Comparable<T>> void requireAtLeast(
       String option, T value, String other, T least) {
     require(
-        value.compareTo(least) >= 0, option,
+        value.compareTo(least) >= 0,
+        option,
         option
             + " must be at least "
             + other

@@ -6,10 +6,14 @@ import dev.balsa.raft.model.Refusal;
 
 /** Definite: nothing was or will be applied by this request, so it is safe to try again. */
 public final class RefusedException extends RaftException {
-  /** The {@link #code} of a leader's refusal of a change after which too few voters would answer. */
+  /**
+   * The {@link #code} of a leader's refusal of a change after which too few voters would answer.
+   */
   public static final String NO_REACHABLE_QUORUM = "NO_REACHABLE_QUORUM";
 
-  /** The {@link #code} of a refusal to raise the application version above what a member supports. */
+  /**
+   * The {@link #code} of a refusal to raise the application version above what a member supports.
+   */
   public static final String UNSUPPORTED_VERSION = "UNSUPPORTED_VERSION";
 
   private static final long serialVersionUID = 1;

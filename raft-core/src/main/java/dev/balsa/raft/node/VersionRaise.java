@@ -66,7 +66,8 @@ final class VersionRaise {
               new Refusal(
                   Refusal.Reason.INVALID_CHANGE,
                   status.leader(),
-                  "cannot raise the application version to " + version + ": " + obstacle), isUnsupported ? RefusedException.UNSUPPORTED_VERSION : ""));
+                  "cannot raise the application version to " + version + ": " + obstacle),
+              isUnsupported ? RefusedException.UNSUPPORTED_VERSION : ""));
     } else {
       if (status.membership().featureLevel() >= MachineControl.FEATURE_LEVEL) {
         group.post(poll::ask);

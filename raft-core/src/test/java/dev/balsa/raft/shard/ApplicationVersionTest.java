@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
-import dev.balsa.raft.node.RaftException;
-import dev.balsa.raft.node.RefusedException;
 import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.Since;

@@ -127,14 +127,17 @@ public final class WalConfig {
 
   private static void require(boolean holds, String option, String rule, int value) {
     if (!holds) {
-      throw new InvalidOptionException(option, option + " must be " + rule + " (" + option + "=" + value + ")");
+      throw new InvalidOptionException(
+          option, option + " must be " + rule + " (" + option + "=" + value + ")");
     }
   }
 
   /** Sees that the sizes fit together, which only shows once all have been chosen. */
   void requireConsistent() {
     if (segmentBytes < 16 * sectorBytes || segmentBytes % sectorBytes != 0) {
-      throw new InvalidOptionException("segmentBytes", "segmentBytes must be a multiple of sectorBytes and at least 16 * sectorBytes (segmentBytes="
+      throw new InvalidOptionException(
+          "segmentBytes",
+          "segmentBytes must be a multiple of sectorBytes and at least 16 * sectorBytes (segmentBytes="
               + segmentBytes
               + ", sectorBytes="
               + sectorBytes

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.Address;
@@ -12,6 +11,7 @@ import dev.balsa.raft.netty.support.Threads;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.spi.Introduction;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
 import io.netty.channel.Channel;
@@ -219,7 +219,9 @@ public final class NettyTransport implements Transport {
           && !isPlaintext
           && !options.hasUnixSockets
           && !address.isLoopback()) {
-        throw new InvalidOptionException("tls", "other machines can reach "
+        throw new InvalidOptionException(
+            "tls",
+            "other machines can reach "
                 + address
                 + ", and nobody would have to prove that it is a member: give certificates with"
                 + " tls(...), or say plaintext() if you trust the network");

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty;
 
-import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.netty.wire.SnapshotFrames;
+import dev.balsa.raft.spi.InvalidOptionException;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoopGroup;
@@ -152,7 +152,9 @@ public final class TransportOptions {
    */
   public TransportOptions snapshotChunkBytes(int bytes) {
     if (bytes > SnapshotFrames.MAX_CHUNK_BYTES) {
-      throw new InvalidOptionException("snapshotChunkBytes", "snapshotChunkBytes is at most " + SnapshotFrames.MAX_CHUNK_BYTES + ", not " + bytes);
+      throw new InvalidOptionException(
+          "snapshotChunkBytes",
+          "snapshotChunkBytes is at most " + SnapshotFrames.MAX_CHUNK_BYTES + ", not " + bytes);
     }
     snapshotChunkBytes = atLeast(1 << 10, bytes, "snapshotChunkBytes");
     return this;

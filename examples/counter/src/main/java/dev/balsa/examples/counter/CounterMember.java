@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.counter;
 
-import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
-import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.wal.Wal;
 import java.io.BufferedReader;
 import java.io.IOException;

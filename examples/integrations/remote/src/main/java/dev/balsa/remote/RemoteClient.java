@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.raft.spi.InvalidOptionException;
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;

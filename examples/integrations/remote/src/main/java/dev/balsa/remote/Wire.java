@@ -68,10 +68,13 @@ final class Wire {
   static void checkSecurity(
       boolean hasTls, boolean isPlaintext, boolean isLoopback, String address) {
     if (hasTls && isPlaintext) {
-      throw new InvalidOptionException("plaintext", "both tls(...) and plaintext() are set; choose one");
+      throw new InvalidOptionException(
+          "plaintext", "both tls(...) and plaintext() are set; choose one");
     }
     if (!hasTls && !isPlaintext && !isLoopback) {
-      throw new InvalidOptionException("tls", address
+      throw new InvalidOptionException(
+          "tls",
+          address
               + " is not a loopback address; set tls(...), or plaintext() on a trusted network");
     }
   }

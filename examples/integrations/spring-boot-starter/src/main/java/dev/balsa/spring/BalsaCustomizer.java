@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import dev.balsa.remote.RemoteClient;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteServer;
 import org.jspecify.annotations.NullMarked;
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import dev.balsa.remote.RemoteClient;
-import dev.balsa.remote.Protocol;
 import static dev.balsa.spring.PropertyException.naming;
 import static dev.balsa.spring.PropertyException.namingOption;
 import static dev.balsa.spring.PropertyException.require;
 
 import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.Protocol;
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteServer;
 import java.net.InetAddress;
 import java.util.List;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
-import org.jspecify.annotations.Nullable;
-import dev.balsa.remote.RemoteClient;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Protocol;
 import dev.balsa.remote.QueryHandler;
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteServer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Declare this as a bean to run shards. The starter then provides the {@link Shards} and their
@@ -36,7 +36,8 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
 
   private ShardedService(
       Function<RaftHost, Shards.Builder<C, R, M>> shards,
-      BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server, @Nullable Protocol<C, R, ?, ?> protocol) {
+      BiFunction<RaftHost, Shards<C, R, M>, RemoteServer.Builder> server,
+      @Nullable Protocol<C, R, ?, ?> protocol) {
     this.protocol = protocol;
     this.shards = shards;
     this.server = server;
@@ -63,7 +64,8 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
       Protocol<C, R, Q, A> protocol, LongFunction<M> machines, QueryHandler<M, Q, A> queries) {
     return new ShardedService<C, R, M>(
         host -> Shards.on(host, protocol.commands(), machines),
-        (host, shards) -> RemoteServer.of(protocol, host, shards, queries), protocol);
+        (host, shards) -> RemoteServer.of(protocol, host, shards, queries),
+        protocol);
   }
 
   /**
@@ -76,6 +78,7 @@ public final class ShardedService<C, R, M extends TypedMachine<C, R>> {
           settings.accept(builder);
           return builder;
         },
-        server, protocol);
+        server,
+        protocol);
   }
 }

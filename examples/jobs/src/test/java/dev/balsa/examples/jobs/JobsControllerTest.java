@@ -20,13 +20,15 @@ import org.springframework.boot.availability.ReadinessState;
 
 @Timeout(300)
 class JobsControllerTest {
-  private final HttpClient http = HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
+  private final HttpClient http =
+      HttpClient.newBuilder().proxy(HttpClient.Builder.NO_PROXY).build();
   private String port;
 
   /** Repeats the request after a 503, as a caller should. */
   private String submit(long shard, String key, String payload) throws Exception {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/shards/" + shard + "/jobs"))
+        HttpRequest.newBuilder(
+                URI.create("http://127.0.0.1:" + port + "/shards/" + shard + "/jobs"))
             .header("Idempotency-Key", key)
             .header("Content-Type", "application/x-www-form-urlencoded")
             .POST(HttpRequest.BodyPublishers.ofString("payload=" + payload))

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
-import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
@@ -164,7 +164,8 @@ public final class Addresses {
             (id, address) -> {
               String problem = isShared(address) ? null : transport.problemOf(address);
               if (problem != null) {
-                throw new InvalidOptionException("bootstrap", "member " + MemberId.text(id) + ": " + problem);
+                throw new InvalidOptionException(
+                    "bootstrap", "member " + MemberId.text(id) + ": " + problem);
               }
             });
     String conflict = conflictOf(Map.of(), new TreeMap<>(members.addresses()), transport);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
-import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.loop.GroupLoop;
 import java.io.IOException;
@@ -42,7 +42,8 @@ final class DeletionRules {
             ? mayBeMember(context.storage.recover(id))
             : !running.isRemoved() && !running.membership().members().isEmpty();
     if (isMember) {
-      throw new DeletionRefusedException(DeletionRefusedException.Reason.STILL_A_MEMBER,
+      throw new DeletionRefusedException(
+          DeletionRefusedException.Reason.STILL_A_MEMBER,
           "member "
               + MemberId.text(context.identity.member().id())
               + " is still a member of group "
@@ -90,7 +91,8 @@ final class DeletionRules {
       }
     }
     if (atLevelZero != null && context.storage.deletedGroups().isEmpty()) {
-      throw new DeletionRefusedException(DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW,
+      throw new DeletionRefusedException(
+          DeletionRefusedException.Reason.FEATURE_LEVEL_TOO_LOW,
           "deleting group "
               + id
               + " needs feature level "

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.cluster;
 
-import dev.balsa.raft.node.DeletionRefusedException;
-import java.util.concurrent.CompletionException;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.DeletionRefusedException;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
@@ -20,6 +19,7 @@ import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;

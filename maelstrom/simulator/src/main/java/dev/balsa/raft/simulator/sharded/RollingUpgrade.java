@@ -79,7 +79,9 @@ final class RollingUpgrade<R> {
                 .verdict()
                 .violated(
                     Property.OUTCOMES, "the version was raised while a host runs the older one");
-          } else if (RaftException.from(failure.get()).code().equals(RefusedException.UNSUPPORTED_VERSION)) {
+          } else if (RaftException.from(failure.get())
+              .code()
+              .equals(RefusedException.UNSUPPORTED_VERSION)) {
             world.count(ShardEvent.EARLY_RAISE, 0);
           }
           next.run();

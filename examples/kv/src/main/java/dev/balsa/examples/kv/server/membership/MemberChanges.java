@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.kv.server.membership;
 
-import dev.balsa.raft.node.RaftException;
 import dev.balsa.examples.kv.machine.KvError;
 import dev.balsa.examples.kv.machine.RequestException;
 import dev.balsa.examples.kv.server.request.Requests;
@@ -12,6 +11,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RefusedException;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
@@ -135,7 +135,8 @@ public final class MemberChanges {
       } else {
         // etcd's errors have fixed texts, so the reason goes to the log.
         log.warn("a membership change has failed: {}", cause.getMessage());
-        boolean lacksQuorum = RaftException.from(cause).code().equals(RefusedException.NO_REACHABLE_QUORUM);
+        boolean lacksQuorum =
+            RaftException.from(cause).code().equals(RefusedException.NO_REACHABLE_QUORUM);
         outcome.onError(lacksQuorum ? KvError.UNHEALTHY : Requests.errorOf(cause));
       }
     }
