@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.host.ClusterRestore;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.peers.Seeds;
 import dev.balsa.raft.node.threads.HostThreads;
@@ -114,6 +116,15 @@ final class Launch {
         .listener(listener);
   }
 
+  void restore(Backup backup, RestoreLayout layout) throws IOException {
+    if (directory == null || storage != null || bootstrap == null || seeds != null) {
+      throw new IllegalArgumentException(
+          "a restore needs self(...), storage(LogDirectory) and bootstrap(...) before it, and no join(...)");
+    }
+    new ClusterRestore(backup, self, directory, machineDirectory, transport)
+        .run(bootstrap, token, layout);
+  }
+
   /** Where a group comes from that the log does not know. Call it after {@link #open}. */
   GroupStart.Origin origin() {
     return asked == null
@@ -158,6 +169,9 @@ final class Launch {
               + ", this is member "
               + MemberId.text(self)
               + "; give each member a directory of its own");
+    }
+    if (bootstrap != null) {
+      ClusterRestore.requireNotInterrupted(storage, bootstrap.clusterId(token));
     }
   }
 

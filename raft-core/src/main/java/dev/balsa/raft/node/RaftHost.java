@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
@@ -107,6 +109,11 @@ public final class RaftHost implements AutoCloseable {
   /** Who this member is. */
   public MemberId self() {
     return context.identity.member();
+  }
+
+  /** The id of the cluster that the data directory belongs to. */
+  public long clusterId() {
+    return context.identity.clusterId();
   }
 
   /**
@@ -296,6 +303,19 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
     return host.recovery().recover(plan);
+  }
+
+  /**
+   * The step of {@code Shards.restore} that replaces this host's stopped replica by a backup's
+   * state; use that method. <b>The replica's log is dropped;</b> its database or snapshot is set
+   * aside. When the group is added again, this host is its only member, at its {@linkplain
+   * Members#sharedAddress shared address}. Needs feature level 3.
+   *
+   * @param founding a {@linkplain Founding#successor successor} of the group's, above the backup's
+   *     index. A stored log that it does not supersede is refused with {@link BackupException}
+   */
+  public CompletableFuture<Void> restoreGroup(long id, Backup backup, Founding founding) {
+    return host.restore(id, backup, founding);
   }
 
   /** Whether this is the host itself, or a peer to which its transport could send a message now. */

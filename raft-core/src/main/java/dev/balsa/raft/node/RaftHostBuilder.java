@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
@@ -8,6 +10,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -70,6 +75,44 @@ public final class RaftHostBuilder {
   public RaftHostBuilder bootstrap(Members bootstrap, String token) {
     launch.token = token;
     return bootstrap(bootstrap);
+  }
+
+  /**
+   * Fills this host's empty directories with the groups of a backup, now, so that it founds a new
+   * cluster with that state. It uses {@link #self}, {@link #storage(LogDirectory)}, {@link
+   * #machineDirectory} and {@link #bootstrap(Members, String)}, so call those first. {@link #start}
+   * may follow at once, or in another process. For shards, use {@code Shards.restore}.
+   *
+   * <p>Do this on every founder, with the same backup, members and token. They determine the
+   * cluster id, so any other host is refused. Use a new token for each restore of one backup. A
+   * host that is added or emptied later must {@link #join}.
+   *
+   * <p>After an interrupted restore the host does not start until it is repeated. After a finished
+   * one, the same call does nothing.
+   *
+   * @throws BackupException if a directory holds other data, or the backup is unsuitable or too
+   *     new; nothing was changed
+   * @throws IllegalArgumentException if a setting is missing or invalid
+   */
+  public RaftHostBuilder restore(Backup backup) throws IOException {
+    if (backup.info().isSharded()) {
+      throw new BackupException(
+          BackupException.Reason.UNSUITABLE, backup + " holds shards; use Shards.restore");
+    }
+    return restore(
+        backup,
+        founders -> {
+          Map<Long, RestoreLayout.Group> groups = new TreeMap<>();
+          RestoreLayout.Group everywhere = new RestoreLayout.Group(founders, Optional.empty());
+          backup.info().parts().forEach(part -> groups.put(part.group(), everywhere));
+          return groups;
+        });
+  }
+
+  /** As {@link #restore(Backup)}, for groups that are not on every founder. */
+  public RaftHostBuilder restore(Backup backup, RestoreLayout layout) throws IOException {
+    launch.restore(backup, layout);
+    return this;
   }
 
   /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group but a new shard. */

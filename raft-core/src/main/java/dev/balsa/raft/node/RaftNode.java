@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.backup.BackupInfo;
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
@@ -23,8 +26,10 @@ import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.request.Transfer;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.RequestGate;
+import dev.balsa.raft.node.snapshot.GroupCaptures;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.MachineControl;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -556,6 +561,45 @@ public final class RaftNode<R> implements AutoCloseable {
       return refuseAsOverloaded(future, loop.gates().requests);
     }
     return submit(new SnapshotAsk(loop.gates().requests, future), future);
+  }
+
+  /**
+   * Writes a backup of this group while it serves, from any member, and closes {@code writer}. It
+   * holds every command that was acknowledged before the call. Blocks, so it is not for a callback.
+   * Throws what {@link #capture} fails with.
+   */
+  public BackupInfo backup(BackupWriter writer) throws IOException {
+    try (writer;
+        GroupImage image = GroupImage.await(capture())) {
+      writer.add(image);
+      return writer.finish();
+    }
+  }
+
+  /**
+   * Freezes a state with every command that was acknowledged before the call, for a backup. A state
+   * in memory is stored as by {@link #takeSnapshot}; a database makes and verifies a checkpoint.
+   * That has no time limit. Close the image.
+   *
+   * <p>Fails as {@link #readIndex} does, and with what the state machine or the disk has thrown.
+   * Refused with {@code OVERLOADED} while two images of this replica are open, and with {@code
+   * RESTORING} on one of the {@link #oddMembers}.
+   */
+  public CompletableFuture<GroupImage> capture() {
+    HostFuture<GroupImage> future = new HostFuture<>(context.threads::isNeededToStop);
+    var unused =
+        readIndex()
+            .thenCompose(
+                index -> {
+                  if (oddMembers().contains(self().id())) {
+                    String why = "a state check has found this replica wrong; back up another";
+                    throw new RefusedException(
+                        new Refusal(Refusal.Reason.RESTORING, leader(), why));
+                  }
+                  return loop.captures().capture(this::takeSnapshot);
+                })
+            .whenComplete((image, failure) -> GroupCaptures.pass(image, failure, future));
+    return future;
   }
 
   /**

@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
+import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 
@@ -118,6 +124,27 @@ public final class RaftNodeBuilder<R> {
   public RaftNodeBuilder<R> bootstrapFromState(Members founder) {
     this.hasState = true;
     return bootstrap(founder);
+  }
+
+  /**
+   * Fills this member's empty directories with its group's part of a backup, now. See {@link
+   * RaftHostBuilder#restore(Backup)}. If the state machine is set, a backup of a later application
+   * version is refused.
+   */
+  public RaftNodeBuilder<R> restore(Backup backup) throws IOException {
+    BackupPart part = backup.part(group);
+    if (stateMachine != null) {
+      int supported = stateMachine.machineControl().map(MachineControl::supportedVersion).orElse(1);
+      if (part.applicationVersion() > supported) {
+        throw new BackupException(
+            BackupException.Reason.TOO_NEW,
+            "the backup has application version %s, and this state machine supports version %s; use the newer binary"
+                .formatted(part.applicationVersion(), supported));
+      }
+    }
+    launch.restore(
+        backup, founders -> Map.of(group, new RestoreLayout.Group(founders, Optional.empty())));
+    return this;
   }
 
   /**

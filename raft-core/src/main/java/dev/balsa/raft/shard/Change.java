@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Leftover.Verdict;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -78,6 +80,19 @@ sealed interface Change {
 
   /** The shard has a new founding, which supersedes the recorded one. */
   record Recovered(long shard, Configuration configuration, List<Long> replicas)
+      implements OfInventory {}
+
+  /**
+   * A lost shard is to be restored under this founding, if the catalog still has the operation,
+   * configuration and empty hosts that the caller has seen.
+   */
+  record Restore(
+      long shard,
+      long operation,
+      Configuration recorded,
+      Set<Long> empty,
+      Founding founding,
+      List<Long> replicas)
       implements OfInventory {}
 
   record SetEmpty(long shard, long host, boolean isEmpty) implements OfInventory {}

@@ -92,13 +92,27 @@ record Cluster(
 
   /** An offline recovery of the catalog drops the other hosts, whose disks are then emptied. */
   boolean isLost(long id) {
-    Placement shard = catalog.known(id);
-    Inventory inventory = catalog.inventory(id);
     return keepsInventory()
-        && shard.phase() != Phase.DELETED
-        && shard.hosts().stream()
-            .filter(each -> shard.replicas().contains(each) || shard.servers().contains(each))
-            .allMatch(each -> inventory.empty().contains(each) || !members().contains(each));
+        && catalog.known(id).phase() != Phase.DELETED
+        && (catalog.inventory(id).configuration().isAnnounced() || holders(id).isEmpty());
+  }
+
+  /** The hosts of the placement that may have the shard's data. */
+  List<Long> holders(long id) {
+    Placement shard = catalog.known(id);
+    return shard.hosts().stream()
+        .filter(each -> shard.replicas().contains(each) || shard.servers().contains(each))
+        .filter(each -> !catalog.inventory(id).empty().contains(each) && members().contains(each))
+        .toList();
+  }
+
+  /** These hosts as the members of a shard, which has no addresses of its own. */
+  static Members sharedMembers(List<Long> hosts) {
+    Members members = Members.none();
+    for (long each : hosts) {
+      members = members.and(each, Members.sharedAddress(each), "");
+    }
+    return members;
   }
 
   void requireNotLost(long id) {
@@ -181,10 +195,12 @@ record Cluster(
   }
 
   private String obstacleOf(long id, Placement shard) {
-    if (isLost(id)) {
+    if (isLost(id) && catalog.inventory(id).configuration().isAnnounced()) {
+      return "it is being restored from a backup; if that was interrupted, repeat it";
+    } else if (isLost(id)) {
       return "none of hosts "
           + shard.replicas()
-          + " has its data; bring back a disk, reinstate an unexpected replica, or delete the shard"
+          + " has its data; bring back a disk, reinstate an unexpected replica, restore a backup, or delete the shard"
           + (shard.problem().isEmpty() ? "" : "; " + shard.problem());
     }
     List<Long> down = unreachable(shard.hosts());

@@ -29,6 +29,15 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
         && !other.supersedes(this);
   }
 
+  /** A founding that a restore has announced, and whose leader has not reported yet. */
+  static Configuration announced(Founding founding) {
+    return new Configuration(founding, new EntryId(0, founding.index()), List.of());
+  }
+
+  boolean isAnnounced() {
+    return !founding.isNone() && members.isEmpty();
+  }
+
   boolean supersedes(Configuration other) {
     return founding.supersedes(other.founding);
   }

@@ -38,6 +38,14 @@ record InventoryCommands(Catalog catalog) {
       if (old.founding().isNone() || recovery.configuration().supersedes(old)) {
         place(id, recovery.configuration(), recovery.replicas(), index);
       }
+    } else if (change instanceof Change.Restore restore) {
+      // A replica may have returned, or an earlier restore may have begun to take writes.
+      if (restore.operation() != operation
+          || !restore.recorded().equals(inventory.configuration())
+          || !inventory.empty().containsAll(restore.empty())) {
+        throw changedMeanwhile(id);
+      }
+      place(id, Configuration.announced(restore.founding()), restore.replicas(), index);
     } else if (change instanceof Change.SetEmpty set
         && catalog.live(id).hosts().contains(set.host())) {
       catalog.put(id, inventory.withEmpty(set.host(), set.isEmpty()));

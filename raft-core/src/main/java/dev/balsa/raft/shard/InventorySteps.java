@@ -46,6 +46,7 @@ record InventorySteps(Cluster cluster, Placement shard, Inventory inventory, Raf
     }
     if (isStable
         && (!own.founding().equals(recorded.founding())
+            || recorded.isAnnounced()
             || (own.members().equals(shard.replicas())
                 && !own.members().equals(recorded.members())))) {
       return () -> cluster.report(new Change.Configured(id, shard.operation(), own));

@@ -15,9 +15,11 @@ import dev.balsa.raft.shard.Shards.Replica;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.TransientStorageException;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -28,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +94,10 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
 
   private final Map<Long, Replica<R, M>> running = new ConcurrentHashMap<>();
   private final Map<Long, Failure> failures = new HashMap<>();
+
+  /** By shard: the steps of {@link #whileStopped} that have not begun. */
+  private final Map<Long, List<Supplier<CompletableFuture<?>>>> holds = new HashMap<>();
+
   private final Set<Long> due = new LinkedHashSet<>();
   private final Set<Long> unfinished = new TreeSet<>();
   private final Set<Long> inFlight = new TreeSet<>();
@@ -301,12 +308,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     } else {
       task.mayHaveEffect = true;
       // Not a step of the task: a caller that gives up must not leave the replica stopped.
-      task.then(
-          replica
-              .node()
-              .stopGroup()
-              .thenRunAsync(() -> forget(id, replica), cluster.dispatcher()::execute),
-          stopped -> awaitStart(id, task));
+      task.then(stop(id, replica), stopped -> awaitStart(id, task));
     }
   }
 
@@ -358,6 +360,43 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         });
   }
 
+  /** Stops this host's replica, and starts it again only when {@code work} has ended. */
+  CompletableFuture<?> whileStopped(long id, Supplier<CompletableFuture<?>> work) {
+    CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+    CompletableFuture<?> done = stopped.thenCompose(any -> work.get());
+    holds
+        .computeIfAbsent(id, any -> new ArrayList<>())
+        .add(
+            () -> {
+              stopped.complete(true);
+              return done.handle((result, failure) -> true);
+            });
+    due.add(id);
+    return done;
+  }
+
+  private CompletableFuture<?> hold(long id, List<Supplier<CompletableFuture<?>>> waiting) {
+    Replica<R, M> replica = running.get(id);
+    if (replica != null) {
+      return stop(id, replica);
+    }
+    if (waiting.size() == 1) {
+      holds.remove(id);
+    }
+    failedStarts.remove(id);
+    rejectedIn.remove(id);
+    leftovers.logs.remove(id);
+    leftovers.stored.add(id);
+    return waiting.remove(0).get();
+  }
+
+  private CompletableFuture<?> stop(long id, Replica<R, M> replica) {
+    return replica
+        .node()
+        .stopGroup()
+        .thenRunAsync(() -> forget(id, replica), cluster.dispatcher()::execute);
+  }
+
   private void requirePlaced(long id) {
     Placement shard = cluster.catalog().live(id);
     if (!shard.hosts().contains(cluster.self())) {
@@ -371,7 +410,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
 
   private boolean isSettled(long id, @Nullable Placement shard) {
     Replica<R, M> replica = running.get(id);
-    if (leftovers.isListed(id)) {
+    if (leftovers.isListed(id) || holds.containsKey(id)) {
       return false;
     } else if (shard == null || !shard.hosts().contains(cluster.self())) {
       return !leftovers.stored.contains(id);
@@ -431,6 +470,10 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
   /** Null if the next step is another host's, or has to wait. */
   private @Nullable CompletableFuture<?> nextStep(long id, @Nullable Placement shard) {
     Replica<R, M> replica = running.get(id);
+    List<Supplier<CompletableFuture<?>>> waiting = holds.get(id);
+    if (waiting != null) {
+      return hold(id, waiting);
+    }
     if (shard != null && isSettled(id, shard)) {
       return isCurrent
           ? cluster.report(new Change.Blocked(id, shard.operation(), shard.phase(), ""))
@@ -499,10 +542,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     }
     obsoleteSince.remove(id);
     joinedIn.remove(id);
-    return replica
-        .node()
-        .stopGroup()
-        .thenRunAsync(() -> forget(id, replica), cluster.dispatcher()::execute);
+    return stop(id, replica);
   }
 
   private boolean isPausing(long id) {
@@ -542,10 +582,7 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
     leftovers.logs.remove(id);
     rejectedIn.remove(id);
     M machine = machines.apply(id);
-    Members members = Members.none();
-    for (long each : shard.replicas()) {
-      members = members.and(each, Members.sharedAddress(each), "");
-    }
+    Members members = Cluster.sharedMembers(shard.replicas());
     CompletableFuture<RaftNode<Applied<R>>> started;
     if (shard.phase() == Phase.CREATING && !shard.isAdopted() && !leftovers.stored.contains(id)) {
       started =

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupInfo;
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.service.Applied;
@@ -15,6 +21,7 @@ import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
+import java.io.InputStream;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -76,6 +83,16 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    */
   public record Replica<R, M extends StateMachine<Applied<R>>>(
       RaftNode<Applied<R>> node, M machine) {}
+
+  /** Supplies the parts of a backup that this host cannot. */
+  @FunctionalInterface
+  public interface PartSource {
+    /**
+     * Returns what {@link GroupImage#writeTo} writes on a host that has this shard, for an image
+     * that is {@linkplain #capture captured} during this call or later. The caller closes it.
+     */
+    InputStream open(long shard) throws IOException;
+  }
 
   private Shards(Codec<C> commands, Cluster cluster, LocalReplicas<R, M> replicas) {
     this.commands = commands;
@@ -341,6 +358,95 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
     return new ShardRecovery(cluster, administration).recover(plan);
+  }
+
+  /**
+   * Writes a backup of the catalog and all shards while they serve, and closes {@code writer}. It
+   * holds every command that was acknowledged before the call. Each shard is consistent in itself,
+   * but they are captured one after another, <b>not at one instant</b>. Blocks, so it is not for a
+   * callback. Throws what {@link #capture} fails with, so {@code NOT_HERE} unless this host serves
+   * every shard.
+   */
+  public BackupInfo backup(BackupWriter writer) throws IOException {
+    return write(writer, null);
+  }
+
+  /**
+   * As {@link #backup(BackupWriter)}, but asks {@code others} for each shard that this host cannot
+   * capture.
+   */
+  public BackupInfo backup(BackupWriter writer, PartSource others) throws IOException {
+    return write(writer, Objects.requireNonNull(others, "others"));
+  }
+
+  private BackupInfo write(BackupWriter writer, @Nullable PartSource others) throws IOException {
+    try (writer) {
+      add(writer, CATALOG_GROUP, null);
+      for (long shard : writer.missingShards()) {
+        add(writer, shard, others);
+      }
+      return writer.finish();
+    }
+  }
+
+  private void add(BackupWriter writer, long group, @Nullable PartSource others)
+      throws IOException {
+    GroupImage image;
+    try {
+      image = GroupImage.await(capture(group));
+    } catch (RaftException e) {
+      if (others == null) {
+        throw e;
+      }
+      try (InputStream part = others.open(group)) {
+        writer.add(part);
+      }
+      return;
+    }
+    try (image) {
+      writer.add(image);
+    }
+  }
+
+  /**
+   * Freezes this host's replica of a shard, or of {@link #CATALOG_GROUP}, for a backup. Fails as
+   * {@link #replica} and {@link RaftNode#capture} do. Close the image, and do not cancel the
+   * future.
+   */
+  public CompletableFuture<GroupImage> capture(long group) {
+    return group == CATALOG_GROUP
+        ? CatalogBackup.capture(cluster)
+        : replica(group).thenCompose(replica -> replica.node().capture());
+  }
+
+  /**
+   * As {@link RaftHostBuilder#restore(Backup)}, for a backup of all shards. Each replica stays on
+   * its host if a founder has that id, and otherwise goes to the founder with the fewest. A shard
+   * has fewer replicas than before only if there are too few hosts.
+   *
+   * @return {@code host}
+   */
+  public static RaftHostBuilder restore(RaftHostBuilder host, Backup backup) throws IOException {
+    return host.restore(backup, founders -> CatalogBackup.layout(backup, founders));
+  }
+
+  /**
+   * Restores a {@linkplain ShardInfo.Phase#LOST lost} shard while the others serve. <b>Its writes
+   * since the backup are gone.</b> It gets a new founding, which its old replicas cannot join, and
+   * is placed on those of its hosts that are reachable. Call this on one of them, or on any host if
+   * there is none. Completes when it serves here; the other hosts then copy it and vote. An
+   * interrupted restore leaves the shard lost, and can be repeated. Needs feature level 3.
+   *
+   * <p>Fails with {@code INVALID} if a host may have the shard's data, or if the backup lacks the
+   * shard or is too new.
+   *
+   * @param backup of all shards or of this one, in a file on this host
+   * @param stoppedHosts unreachable hosts of the shard whose data is given up; normally empty.
+   *     <b>They must be stopped:</b> nothing can fence them across a partition
+   */
+  public CompletableFuture<ShardInfo> restore(long shard, Backup backup, Set<Long> stoppedHosts) {
+    return new ShardRestore(cluster, administration, replicas)
+        .restore(shard, Objects.requireNonNull(backup, "backup"), Set.copyOf(stoppedHosts));
   }
 
   /** One shard, also a deleted one, by a linearizable read. */

@@ -44,6 +44,7 @@ public final class DirectoryState {
     boolean isReplacement;
     boolean wasRefused;
     boolean wasOutdated;
+    boolean isRestoring;
     final TreeSet<Long> withdrawnGroups = new TreeSet<>();
     List<Skip> skips = List.of();
     final TreeSet<Long> formerGroups = new TreeSet<>();
@@ -66,6 +67,7 @@ public final class DirectoryState {
     next.isReplacement = fields.isReplacement;
     next.wasRefused = fields.wasRefused;
     next.wasOutdated = fields.wasOutdated;
+    next.isRestoring = fields.isRestoring;
     next.withdrawnGroups.addAll(fields.withdrawnGroups);
     next.skips = fields.skips;
     next.formerGroups.addAll(fields.formerGroups);
@@ -170,6 +172,16 @@ public final class DirectoryState {
           next.needsProof = false;
           next.wasOutdated = true;
         });
+  }
+
+  /** Whether the restore of a backup has begun here and not ended, so that no host may start. */
+  public boolean isRestoring() {
+    return fields.isRestoring;
+  }
+
+  /** The same, stating {@link #isRestoring}. */
+  public DirectoryState restoring(boolean isRestoring) {
+    return with(next -> next.isRestoring = isRestoring);
   }
 
   /** The entries that this member must not apply. An engine must store them with the rest. */

@@ -32,6 +32,37 @@ public interface LogDirectory {
   LogEngine open() throws IOException;
 
   /**
+   * Whose log a directory holds.
+   *
+   * @param isUnused whether a restore into it is unfinished, or nothing was ever stored in it
+   */
+  record Contents(long clusterId, long memberId, boolean isUnused) {
+    /** Those of an open log. */
+    public static Contents of(LogEngine log) throws IOException {
+      DirectoryState state = log.directoryState();
+      boolean isBlank =
+          log.storedGroups().isEmpty()
+              && log.deletedGroups().isEmpty()
+              && (state == null || (state.bootMarks().isEmpty() && !state.isReplacement()));
+      return new Contents(
+          log.identity().clusterId(),
+          log.identity().member().id(),
+          isBlank || (state != null && state.isRestoring()));
+    }
+  }
+
+  /**
+   * Looks at the log that is here. It should change nothing; the default opens and closes the log.
+   *
+   * @throws IOException if there is none
+   */
+  default Contents peek() throws IOException {
+    try (LogEngine log = open()) {
+      return Contents.of(log);
+    }
+  }
+
+  /**
    * The same directory, but {@link #open} repairs what it can. Corruption in data that is not
    * needed is removed and {@linkplain LogEngine#drainFindings reported}; needed entries with
    * corrupt data are {@linkplain LogEngine#corruptEntries marked}; and if a term, a vote or an

@@ -209,6 +209,8 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule spi = mayUseOnly("spi", "", "message", "model");
 
+  @ArchTest static final ArchRule backup = mayUseOnly("backup", "spi", "lease");
+
   @ArchTest
   static final ArchRule theHostUsesTheCoreByItsDoor =
       noClasses()

@@ -149,6 +149,14 @@ class CatalogFormatTest {
         "000000010000000000000003");
     assertStored(
         Change.CODEC,
+        new Change.Restore(1, 2, CONFIGURATION, Set.of(3L), new Founding(4, 5), List.of(6L)),
+        "0007526573746f72650600000000000000010000000000000002",
+        CONFIGURATION_HEX,
+        "000000010000000000000003",
+        "0200000000000000040000000000000005",
+        "000000010000000000000006");
+    assertStored(
+        Change.CODEC,
         new Change.SetEmpty(1, 2, true),
         "0008536574456d707479030000000000000001000000000000000201");
     assertStored(

@@ -2,6 +2,8 @@
 package dev.balsa.raft.wal;
 
 import dev.balsa.raft.spi.LogDirectory;
+import dev.balsa.raft.wal.fs.RehearsalFileSystem;
+import dev.balsa.raft.wal.segment.StateFile;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
 
@@ -22,6 +24,21 @@ record WalDirectory(WalConfig config, RandomGenerator random) implements LogDire
   @Override
   public Wal open() throws IOException {
     return config.repair() ? new LogReplacement(config, random).open() : Wal.open(config);
+  }
+
+  @Override
+  public Contents peek() throws IOException {
+    StateFile stored = StateFile.readIfIntact(config);
+    if (stored != null) {
+      return new Contents(stored.clusterId(), stored.member().id(), stored.state().isRestoring());
+    }
+    WalConfig rehearsal =
+        config
+            .withFileSystem(new RehearsalFileSystem(config.fileSystem()))
+            .withSpareExecutor(task -> {});
+    try (Wal wal = LogOpener.open(rehearsal, null, false)) {
+      return Contents.of(wal);
+    }
   }
 
   @Override

@@ -4,8 +4,15 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.contract.ManualCluster;
+import dev.balsa.contract.Visit;
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.service.TypedClient;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.sqlite.SQLiteErrorCode;
@@ -14,6 +21,32 @@ import org.sqlite.SQLiteException;
 class SqliteTest extends JdbcContract {
   SqliteTest() {
     super(SqlDatabase.sqlite(), "state.sqlite-wal");
+  }
+
+  @Test
+  void theDatabaseInABackupOpensWithoutBalsa() throws Exception {
+    Path file = root.resolve("backup.tar");
+    try (ManualCluster<Long> cluster = new ManualCluster<>(root, this::machine)) {
+      cluster.await(TypedClient.of(Visit.CODEC, cluster.node(1)).proposeOnce("a", ALICE));
+      try (GroupImage image = cluster.await(cluster.node(2).capture());
+          OutputStream out = Files.newOutputStream(file)) {
+        image.writeTo(out);
+      }
+    }
+    Path copy = root.resolve("copy.sqlite");
+    Backup.open(file)
+        .read(
+            part ->
+                (name, size, data) -> {
+                  assertThat(name).isEqualTo("state.sqlite");
+                  Files.copy(data, copy);
+                });
+    try (var plain = DriverManager.getConnection("jdbc:sqlite:" + copy);
+        var statement = plain.createStatement();
+        var rows = statement.executeQuery("SELECT count(*) FROM users")) {
+      assertThat(rows.next()).isTrue();
+      assertThat(rows.getLong(1)).isOne();
+    }
   }
 
   @Test

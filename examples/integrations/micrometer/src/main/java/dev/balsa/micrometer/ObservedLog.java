@@ -48,6 +48,11 @@ public final class ObservedLog implements LogDirectory {
   }
 
   @Override
+  public Contents peek() throws IOException {
+    return directory.peek();
+  }
+
+  @Override
   public LogDirectory withRepair() {
     return new ObservedLog(directory.withRepair(), opened);
   }

@@ -4,6 +4,8 @@ package dev.balsa.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
@@ -11,6 +13,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -41,6 +44,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -262,6 +270,90 @@ public abstract class MachineContract<
       cluster.start(1, restarted);
       cluster.await(TypedClient.of(Visit.CODEC, cluster.node(1)).proposeOnce("last", ALICE));
       assertThat(restarted.visits("alice")).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void aBackupUnderWritesFoundsALargerClusterThatAMemberJoins() throws Exception {
+    Path file = root.resolve("backup.tar");
+    String old = FreePorts.address();
+    AtomicLong acknowledged = new AtomicLong();
+    long before;
+    try (var node = member(1, old, machine()).bootstrap(Members.of(Map.of(1L, old))).start()) {
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, node);
+      node.raiseApplicationVersion(2).get();
+      for (int i = 0; i < 50; i++) {
+        client.proposeOnce("key " + i, new Visit("user " + i, Duration.ofDays(1))).get();
+      }
+      AtomicBoolean isOver = new AtomicBoolean();
+      CompletableFuture<Void> writes =
+          CompletableFuture.runAsync(
+              () -> {
+                while (!isOver.get()) {
+                  acknowledged.set(client.propose(ALICE).join().value());
+                }
+              });
+      while (acknowledged.get() < 5 && !writes.isDone()) {
+        Thread.sleep(10);
+      }
+      before = acknowledged.get();
+      try {
+        node.backup(BackupWriter.to(file));
+      } finally {
+        isOver.set(true);
+      }
+      writes.get();
+    }
+
+    Backup backup = Backup.open(file);
+    String first = FreePorts.address();
+    String second = FreePorts.address();
+    String third = FreePorts.address();
+    Members founders = Members.of(Map.of(2L, first, 3L, second));
+    M restored = machine();
+    M joined = machine();
+    try (var a = member(2, first, restored).bootstrap(founders).restore(backup).start();
+        var b = member(3, second, machine()).bootstrap(founders).restore(backup).start()) {
+      long visits = retry(() -> a.read(() -> restored.visits("alice")));
+      assertThat(visits).isBetween(before, acknowledged.get());
+      assertThat(retry(() -> a.read(restored::online))).hasSize(51);
+      assertThat(a.applicationVersion()).isEqualTo(2);
+      try (var c = member(4, third, joined).join(first).start()) {
+        MembershipChange add = MembershipChange.none().addLearner(Member.of(4, third));
+        retry(
+            () ->
+                a.status().membership().contains(4)
+                    ? CompletableFuture.completedFuture(true)
+                    : (a.readyTerm() > 0 ? a : b).changeMembership(add).thenApply(done -> true));
+        while (c.applicationVersion() < 2) {
+          Thread.sleep(10);
+        }
+        TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, c);
+        Visit again = new Visit("user 49", Duration.ofDays(1));
+        assertThat(retry(() -> client.proposeOnce("key 49", again)).isDuplicate()).isTrue();
+        assertThat(retry(() -> client.proposeOnce("new", ALICE)).value()).isEqualTo(visits + 1);
+      }
+    }
+    // The same calls at every start: the restore is not repeated over later writes.
+    M restarted = machine();
+    try (var a = member(2, first, machine()).bootstrap(founders).restore(backup).start();
+        var b = member(3, second, restarted).bootstrap(founders).restore(backup).start()) {
+      TypedClient<Visit, Long> client = TypedClient.of(Visit.CODEC, a);
+      assertThat(retry(() -> client.proposeOnce("new", ALICE)).isDuplicate()).isTrue();
+      assertThat(retry(() -> b.read(restarted::online))).hasSize(51);
+    }
+  }
+
+  /** Repeats a call that has met an election, until the test's timeout. */
+  private static <T> T retry(Supplier<CompletableFuture<T>> call) throws Exception {
+    for (; ; Thread.sleep(10)) {
+      try {
+        return call.get().get();
+      } catch (ExecutionException e) {
+        if (!(e.getCause() instanceof RaftException)) {
+          throw e;
+        }
+      }
     }
   }
 

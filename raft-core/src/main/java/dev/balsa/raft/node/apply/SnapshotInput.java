@@ -29,6 +29,11 @@ public final class SnapshotInput extends InputStream {
     read(source, machine::restore);
   }
 
+  /** The payload, without a buffer. Closing it leaves the source open. */
+  public static InputStream of(SnapshotStore.Source source) {
+    return new SnapshotInput(source);
+  }
+
   interface Reader {
     void read(InputStream in) throws IOException;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -100,6 +101,10 @@ final class Installer {
 
   /** Has the machine install the checkpoint. May be repeated after a failure. */
   void finish(long index) throws IOException {
+    // A restored group's log never begins in the first generation.
+    if (Founding.generationOf(index) > 0) {
+      MachineDirectory.write(files.inheritedOwner(), MachineBinding.ANY_OWNER);
+    }
     try {
       machine.install(files.of(Stage.INSTALLING, index), index);
     } catch (IOException | RuntimeException e) {

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class MachineBinding implements MachineContext {
+  /** In place of an inherited owner that is not known yet. */
+  static final String ANY_OWNER = "any";
+
   private final LogIdentity log;
   private final long group;
   private final MachineDirectory files;
@@ -79,9 +83,32 @@ final class MachineBinding implements MachineContext {
 
   @Override
   public void checkOwner(@Nullable String stored) {
-    if (!isImport && stored != null && !stored.isEmpty() && !formerOwners.contains(stored)) {
+    if (!isImport
+        && stored != null
+        && !stored.isEmpty()
+        && !formerOwners.contains(stored)
+        && !isInherited(stored)) {
       MachineContext.super.checkOwner(MachineDirectory.printable(stored));
       isOwnerChecked = true;
+    }
+  }
+
+  /**
+   * A checkpoint of a restored group may still name the backup's cluster, also on a member that
+   * never saw the backup. So the first owner that is checked after an installation is accepted, and
+   * after that no other.
+   */
+  private boolean isInherited(String stored) {
+    try {
+      String inherited = MachineDirectory.read(files.inheritedOwner());
+      if (ANY_OWNER.equals(inherited)
+          && stored.endsWith(" group " + Long.toUnsignedString(group))) {
+        MachineDirectory.write(files.inheritedOwner(), stored);
+        return true;
+      }
+      return stored.equals(inherited);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -186,6 +186,18 @@ public final class MachineDirectory {
     return path.resolve("previous");
   }
 
+  /** See {@link MachineBinding#checkOwner}. */
+  Path inheritedOwner() {
+    return path.resolve("inherited-owner");
+  }
+
+  /** Whether it holds anything besides its identity and a checkpoint that waits to be installed. */
+  boolean hasBeenOpened() throws IOException {
+    return FileTrees.list(path).stream()
+        .map(entry -> String.valueOf(entry.getFileName()))
+        .anyMatch(name -> !name.startsWith(IDENTITY) && !name.startsWith(Stage.READY.prefix));
+  }
+
   /** Exists while the database waits to be replaced. */
   Path discarded() {
     return path.resolve("discarded");
@@ -256,7 +268,12 @@ public final class MachineDirectory {
   }
 
   private static @Nullable String identityIn(Path directory) throws IOException {
-    try (InputStream in = Files.newInputStream(directory.resolve(IDENTITY))) {
+    return read(directory.resolve(IDENTITY));
+  }
+
+  /** The line that {@link #write} has stored; null if there is no such file. */
+  static @Nullable String read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
       return printable(new String(in.readNBytes(256), StandardCharsets.UTF_8));
     } catch (NoSuchFileException e) {
       return null;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.host;
 
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.StoredLog;
@@ -48,6 +50,7 @@ public final class Host {
   private final GroupTable<GroupLoop<?>> groups = new GroupTable<>();
 
   private final List<HostLoop> loops = new ArrayList<>();
+  private final LogWorker log;
   private final PeerGate gate;
   private final ApplyWorker applyWorker;
   private final HostShutdown shutdown;
@@ -62,12 +65,15 @@ public final class Host {
 
   /** {@code traces} returns the sink for a group's core, or null for none. */
   public Host(HostContext context, LongFunction<TraceSink> traces) {
+    if (context.directory.state().isRestoring()) {
+      throw new IllegalStateException(ClusterRestore.INTERRUPTED);
+    }
     this.context = context;
 
     HostGauges.connect(context, groups);
     PeerDirectory peers = new PeerDirectory(context, groups);
     LeaderBalancer balancer = new LeaderBalancer(context);
-    LogWorker log = new LogWorker(context);
+    this.log = new LogWorker(context);
     this.gate = new PeerGate(context, peers, groups);
     LogProof proof = new LogProof(context, peers.reports(), groups, log);
     LogCheckServer checks = new LogCheckServer(context, groups, proof);
@@ -216,6 +222,15 @@ public final class Host {
 
   public CompletableFuture<@Nullable Void> delete(long id, boolean force) {
     return operations.<@Nullable Void>submit(id, operation -> remover.delete(operation, force));
+  }
+
+  public CompletableFuture<@Nullable Void> restore(long id, Backup backup, Founding founding) {
+    return operations.<@Nullable Void>submit(
+        id,
+        operation -> {
+          running.requireAbsent(id);
+          new GroupRestore(context, log, operation, backup, founding).begin();
+        });
   }
 
   public CompletableFuture<Optional<StoredLog>> inspect(long id, long index) {

@@ -51,6 +51,7 @@ import dev.balsa.raft.node.sched.Signal;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.sched.TaskQueue;
 import dev.balsa.raft.node.sched.TickWheel;
+import dev.balsa.raft.node.snapshot.GroupCaptures;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.node.snapshot.SnapshotInstall;
 import dev.balsa.raft.node.storage.ColdReads;
@@ -88,6 +89,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final GroupRepair repair;
   private final StateReplacement stateReplacement;
   private final GroupRecovery recovery;
+  private final GroupCaptures captures;
   private final ReadyWork<R> work;
   private final SelfRemoval self;
   private final GroupStatus status;
@@ -177,6 +179,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.stateReplacement =
         new StateReplacement(context, this, core, queries, snapshots, repair.state());
     this.recovery = new GroupRecovery(context, this, core, snapshots, sleep::onActivity);
+    this.captures = new GroupCaptures(context, this, core, snapshots, control);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
@@ -287,6 +290,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public EntrySkips skips() {
     return skips;
+  }
+
+  /** For any thread. */
+  public GroupCaptures captures() {
+    return captures;
   }
 
   public GroupRecovery recovery() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.reconfig;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
@@ -64,6 +65,7 @@ public final class FoundingLevel implements GroupPart {
     // founding id at level 0, so one that has it was founded by this version.
     boolean isNew =
         !LevelsInUse.isDecided(first)
+            && !isRestored(atStart)
             && (atStart.last().index() == atStart.snapshotIndex() || !first.founding().isNone())
             && (first.featureLevel() == 0 || first.id().index() <= first.founding().index());
     // A durable state machine cannot compact at level 0, so it goes on if an earlier version began.
@@ -71,6 +73,16 @@ public final class FoundingLevel implements GroupPart {
         !first.members().isEmpty() && (isNew || (isDurable && first.featureLevel() == 0));
     this.recorded = first;
     recordLevel(first);
+  }
+
+  /**
+   * A group from a backup keeps its level, and with it a rollback. The only other log that begins
+   * at such an index is an import, which has one member and at most level 1.
+   */
+  private static boolean isRestored(Status status) {
+    Membership first = status.membership();
+    return Founding.generationOf(status.snapshotIndex()) > 0
+        && (first.members().size() > 1 || first.featureLevel() > 1);
   }
 
   /** The core binds incarnations at its tick. */

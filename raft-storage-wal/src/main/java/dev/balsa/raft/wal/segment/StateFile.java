@@ -59,6 +59,7 @@ public record StateFile(
   private static final int ONLY_UNPROVEN = 16;
 
   private static final int WAS_OUTDATED = 32;
+  private static final int RESTORING = 64;
 
   private static final int HEADER_BYTES = 8;
   private static final int ALIGNMENT = 4_096;
@@ -202,6 +203,7 @@ public record StateFile(
             | (refusal == null || state.needsProof() ? 0 : PROVEN)
             | (state.wasRefused() ? WAS_REFUSED : 0)
             | (state.wasOutdated() ? WAS_OUTDATED : 0)
+            | (state.isRestoring() ? RESTORING : 0)
             | (state.needsProof() && state.isRepairable() ? UNREPAIRABLE | ONLY_UNPROVEN : 0));
     out.writeInt(state.formerGroups().size());
     for (long group : state.formerGroups()) {
@@ -294,6 +296,7 @@ public record StateFile(
     DirectoryState state = DirectoryState.NEW.started(marks).superseded(superseded).skipping(skips);
     state = state.withdrawing(withdrawn, finding);
     state = (flags & WAS_OUTDATED) != 0 ? state.onceOutdated() : state;
+    state = state.restoring((flags & RESTORING) != 0);
     state = (flags & WAS_REFUSED) != 0 ? state.onceRefused() : state;
     state = state.needingProof(!refusal.isEmpty() && (flags & PROVEN) == 0);
     state = (flags & REPLACEMENT) != 0 ? state.replacing(groups) : state;

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.backup;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A backup file that has been verified, ready to be restored. It holds no file open: each use reads
+ * and verifies the file again.
+ *
+ * <p><b>Threads.</b> Any. The methods block, and need little memory whatever the size.
+ */
+@NullMarked
+public final class Backup {
+  private static final int MAX_CATALOG_BYTES = 64 << 20;
+
+  private final Path file;
+  private final byte[] catalog;
+  private final BackupInfo info;
+  private final Consumer<BackupProgress> listener;
+
+  /** Chooses where the files of each part go. */
+  @FunctionalInterface
+  public interface Visitor {
+    /** Called before this part's files; {@link FileSink#NONE} skips them. */
+    FileSink onPart(BackupPart part) throws IOException;
+  }
+
+  private Backup(Path file, BackupInfo info, byte[] catalog, Consumer<BackupProgress> listener) {
+    this.catalog = catalog;
+    this.file = file;
+    this.info = info;
+    this.listener = listener;
+  }
+
+  /**
+   * Reads a backup to its end, and checks its structure, names and checksums. Does not close it.
+   *
+   * @throws BackupException if it is not a complete and intact backup
+   */
+  public static BackupInfo verify(InputStream in, Consumer<BackupProgress> listener)
+      throws IOException {
+    return verify(in, listener, OutputStream.nullOutputStream());
+  }
+
+  private static BackupInfo verify(
+      InputStream in, Consumer<BackupProgress> listener, OutputStream catalog) throws IOException {
+    BackupReader reader = new BackupReader(in);
+    reader.layout.listener = listener;
+    BackupInfo info =
+        reader.read(
+            part -> {
+              if (part.shards().isEmpty()) {
+                return FileSink.NONE;
+              } else if (part.bytes() > MAX_CATALOG_BYTES) {
+                throw BackupException.corrupt(
+                    "its catalog has %s bytes, and the limit is %s"
+                        .formatted(part.bytes(), MAX_CATALOG_BYTES));
+              }
+              return (name, size, data) -> data.transferTo(catalog);
+            });
+    reader.layout.requireComplete();
+    return info;
+  }
+
+  /**
+   * Verifies a whole file.
+   *
+   * @throws BackupException if it is not a complete and intact backup
+   */
+  public static Backup open(Path file) throws IOException {
+    return open(file, progress -> {});
+  }
+
+  /** As {@link #open(Path)}. The listener hears of this pass, and of that of each later use. */
+  public static Backup open(Path file, Consumer<BackupProgress> listener) throws IOException {
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      throw new BackupException(
+          BackupException.Reason.NOT_A_BACKUP,
+          file + " is not a regular file; a restore reads the backup twice, so save it to one");
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      ByteArrayOutputStream catalog = new ByteArrayOutputStream();
+      BackupInfo info = verify(in, listener, catalog);
+      return new Backup(file, info, catalog.toByteArray(), listener);
+    }
+  }
+
+  /** What it holds. */
+  public BackupInfo info() {
+    return info;
+  }
+
+  /** The catalog's snapshot, which decides where the other parts go; empty if there is none. */
+  public InputStream catalog() {
+    return new ByteArrayInputStream(catalog);
+  }
+
+  /**
+   * This group's part.
+   *
+   * @throws BackupException if there is none
+   */
+  public BackupPart part(long group) throws BackupException {
+    List<Long> some = info.parts().stream().map(BackupPart::group).limit(20).toList();
+    return info.part(group)
+        .orElseThrow(
+            () ->
+                new BackupException(
+                    BackupException.Reason.UNSUITABLE,
+                    "%s does not hold group %s; its first groups are %s"
+                        .formatted(file, group, some)));
+  }
+
+  /**
+   * Passes the parts to {@code visitor}. Do not use what it was given unless this returns normally.
+   *
+   * @throws BackupException if the file has changed since it was opened
+   */
+  public void read(Visitor visitor) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      BackupReader reader = new BackupReader(in);
+      reader.layout.listener = listener;
+      if (!reader.read(visitor).id().equals(info.id())) {
+        throw BackupException.corrupt(file + " has changed since it was verified");
+      }
+    }
+  }
+
+  /** Writes a backup of one of its groups alone. Does not close {@code out}. */
+  public void extract(long group, OutputStream out) throws IOException {
+    var unused = part(group);
+    try (BackupWriter writer = BackupWriter.to(out)) {
+      read(part -> part.group() == group ? writer.begin(part) : FileSink.NONE);
+      writer.end();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return file.toString();
+  }
+}

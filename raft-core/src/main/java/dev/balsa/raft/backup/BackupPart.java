@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.backup;
+
+import dev.balsa.raft.lease.LeaseReads;
+import java.io.IOException;
+import java.io.StringReader;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Describes one group's part of a backup. Immutable.
+ *
+ * @param group the group's id
+ * @param clusterId the cluster that it was taken from
+ * @param index the log index that the state stands for
+ * @param takenAt the wall clock of the member that took it
+ * @param featureLevel the group's feature level
+ * @param applicationVersion the group's application version
+ * @param leaseReads the group's lease settings
+ * @param isDurable whether the files are a database's checkpoint, and not one snapshot
+ * @param files the number of files, at most 100,000
+ * @param bytes the sum of their sizes
+ * @param shards only for a catalog: the shards that the backup must hold too, ascending
+ */
+@NullMarked
+public record BackupPart(
+    long group,
+    long clusterId,
+    long index,
+    Instant takenAt,
+    int featureLevel,
+    int applicationVersion,
+    LeaseReads leaseReads,
+    boolean isDurable,
+    int files,
+    long bytes,
+    Optional<List<Long>> shards) {
+  /** The name of the only file of a part that is not durable. */
+  public static final String SNAPSHOT = "snapshot";
+
+  private static final int MAX_FILES = 100_000;
+
+  /** Leaves the restored log room to grow. */
+  private static final long MAX_INDEX = 1L << 62;
+
+  /**
+   * Checks the ranges.
+   *
+   * @throws IllegalArgumentException if a value is outside its range
+   */
+  public BackupPart {
+    shards = shards.map(List::copyOf);
+    if (index < 0 || index > MAX_INDEX || featureLevel < 0 || applicationVersion < 1 || bytes < 0) {
+      throw new IllegalArgumentException(
+          "group %s has an impossible index %s, feature level %s, version %s or size %s"
+              .formatted(group, index, featureLevel, applicationVersion, bytes));
+    }
+    if (isDurable ? files < 0 || files > MAX_FILES : files != 1) {
+      throw new IllegalArgumentException(
+          "group %s has %s files; a snapshot is 1, and a checkpoint has at most %s"
+              .formatted(group, files, MAX_FILES));
+    }
+  }
+
+  String encode() {
+    return """
+        group=%s
+        cluster=%s
+        index=%s
+        taken-at=%s
+        feature-level=%s
+        application-version=%s
+        lease-nanos=%s
+        lease-drift=%s
+        durable=%s
+        files=%s
+        bytes=%s
+        """
+            .formatted(
+                Long.toUnsignedString(group),
+                Long.toHexString(clusterId),
+                index,
+                takenAt,
+                featureLevel,
+                applicationVersion,
+                leaseReads.lengthNanos(),
+                leaseReads.maxClockDrift(),
+                isDurable,
+                files,
+                bytes)
+        + shards
+            .map(
+                ids ->
+                    ids.stream()
+                        .map(String::valueOf)
+                        .collect(Collectors.joining(",", "shards=", "\n")))
+            .orElse("");
+  }
+
+  static BackupPart decode(String text) throws IOException {
+    try {
+      Properties values = new Properties();
+      values.load(new StringReader(text));
+      UnaryOperator<String> value = key -> values.getProperty(key, "");
+      return new BackupPart(
+          Long.parseUnsignedLong(value.apply("group")),
+          Long.parseUnsignedLong(value.apply("cluster"), 16),
+          Long.parseLong(value.apply("index")),
+          Instant.parse(value.apply("taken-at")),
+          Integer.parseInt(value.apply("feature-level")),
+          Integer.parseInt(value.apply("application-version")),
+          new LeaseReads(
+              Long.parseLong(value.apply("lease-nanos")),
+              Double.parseDouble(value.apply("lease-drift"))),
+          Boolean.parseBoolean(value.apply("durable")),
+          Integer.parseInt(value.apply("files")),
+          Long.parseLong(value.apply("bytes")),
+          Optional.ofNullable(values.getProperty("shards")).map(BackupPart::ids));
+    } catch (IllegalArgumentException | DateTimeException e) {
+      throw BackupException.corrupt(
+          "a group's description is invalid (" + Layout.printable(e.getMessage()) + ")");
+    }
+  }
+
+  private static List<Long> ids(String list) {
+    return Pattern.compile(",")
+        .splitAsStream(list)
+        .filter(id -> !id.isEmpty())
+        .map(Long::valueOf)
+        .toList();
+  }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.backup;
+
+import java.io.BufferedOutputStream;
+import java.io.Closeable;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes a backup as a stream, one group after another. Pass it to {@code RaftNode.backup} or
+ * {@code Shards.backup}, or add the parts yourself and call {@link #finish}. Output that was not
+ * finished never passes {@linkplain Backup#verify verification}.
+ *
+ * <p><b>Threads.</b> One at a time. The methods block.
+ */
+@NullMarked
+public final class BackupWriter implements Closeable {
+  private final OutputStream out;
+  private final @Nullable PartialFile file;
+  private final Layout layout = new Layout();
+  private final byte[] buffer = new byte[Layout.BUFFER_BYTES];
+
+  /** False while a part is half written, and for good if that has failed. */
+  private boolean isUsable = true;
+
+  private BackupWriter(OutputStream out, @Nullable PartialFile file) {
+    this.out = new BufferedOutputStream(out, 64 << 10);
+    this.file = file;
+  }
+
+  /**
+   * Writes to {@code FILE.partial}, which only its owner can read. {@link #finish} syncs it and
+   * renames it to {@code file}, replacing an earlier backup of that name.
+   */
+  public static BackupWriter to(Path file) throws IOException {
+    PartialFile partial = PartialFile.of(file);
+    return new BackupWriter(partial, partial);
+  }
+
+  /**
+   * Writes to a stream, which it flushes and never closes. A {@code PrintStream} hides failures, so
+   * use {@code new FileOutputStream(FileDescriptor.out)} for standard output.
+   */
+  public static BackupWriter to(OutputStream out) {
+    return new BackupWriter(out, null);
+  }
+
+  /**
+   * Sets what is called on the writing thread as each part begins, and at least every 256 KiB. An
+   * exception from it ends the backup.
+   */
+  public BackupWriter onProgress(Consumer<BackupProgress> listener) {
+    layout.listener = Objects.requireNonNull(listener, "listener");
+    return this;
+  }
+
+  /** Adds one group; a catalog must come first. Does not close the image. */
+  public void add(GroupImage image) throws IOException {
+    requireUsable();
+    image.copyTo(begin(image.part()));
+    layout.endPart();
+    isUsable = true;
+  }
+
+  /**
+   * Adds and verifies the groups of another backup, such as the output of {@link
+   * GroupImage#writeTo} on another host. Does not close it. If it fails before its first group
+   * begins, this writer is unchanged, and another host can be tried.
+   */
+  public void add(InputStream backup) throws IOException {
+    requireUsable();
+    var unused = new BackupReader(backup).read(this::begin);
+    isUsable = true;
+  }
+
+  /** The shards that the catalog's part lists and that have not been added, ascending. */
+  public List<Long> missingShards() {
+    return layout.missingShards();
+  }
+
+  /**
+   * Completes the backup.
+   *
+   * @throws BackupException if it has no group, or shards are missing
+   */
+  public BackupInfo finish() throws IOException {
+    requireUsable();
+    layout.requireComplete();
+    end();
+    if (file != null) {
+      file.commit();
+    }
+    return layout.info();
+  }
+
+  /** Deletes the file of a backup that was not finished. */
+  @Override
+  public void close() throws IOException {
+    isUsable = false;
+    if (file != null) {
+      file.close();
+    }
+  }
+
+  private void requireUsable() {
+    // Otherwise half a part, or one that failed its own checksums, would get valid ones here.
+    if (!isUsable) {
+      throw new IllegalStateException("this backup has failed or ended; begin a new one");
+    }
+  }
+
+  FileSink begin(BackupPart part) throws IOException {
+    isUsable = false;
+    boolean isFirst = layout.isEmpty();
+    layout.beginPart(part);
+    if (isFirst) {
+      writeText(Layout.HEADER, Layout.VERSION_PREFIX + Layout.VERSION + "\n");
+    }
+    writeText(Layout.descriptionOf(part.group()), part.encode());
+    return this::writeFile;
+  }
+
+  void end() throws IOException {
+    isUsable = false;
+    writeEntry(Layout.CHECKSUMS, layout.checksums());
+    out.write(new byte[2 * Tar.BLOCK]);
+    out.flush();
+  }
+
+  private void writeText(String path, String text) throws IOException {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    writeEntry(path, bytes);
+    MessageDigest digest = Layout.sha256();
+    digest.update(bytes);
+    layout.addChecksum(path, digest);
+  }
+
+  private void writeEntry(String path, byte[] bytes) throws IOException {
+    Tar.writeHeader(out, path, bytes.length, layout.current().takenAt());
+    out.write(bytes);
+    out.write(new byte[Tar.padding(bytes.length)]);
+  }
+
+  private void writeFile(String name, long size, InputStream data) throws IOException {
+    layout.beginFile(name, size);
+    String path = Layout.prefixOf(layout.current()) + name;
+    Tar.writeHeader(out, path, size, layout.current().takenAt());
+    MessageDigest digest = Layout.sha256();
+    for (long left = size; left > 0; ) {
+      int count = data.readNBytes(buffer, 0, (int) Math.min(buffer.length, left));
+      if (count == 0) {
+        throw new EOFException(path + " ends " + left + " bytes early; repeat the backup");
+      }
+      digest.update(buffer, 0, count);
+      out.write(buffer, 0, count);
+      left -= count;
+      layout.onBytes(count);
+    }
+    out.write(new byte[Tar.padding(size)]);
+    layout.addChecksum(path, digest);
+  }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.host;
+
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
+import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.FileSink;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RestoreLayout;
+import dev.balsa.raft.node.context.Addresses;
+import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.durable.Marker;
+import dev.balsa.raft.node.durable.RestoredFiles;
+import dev.balsa.raft.spi.DirectoryState;
+import dev.balsa.raft.spi.GroupChange;
+import dev.balsa.raft.spi.LogDirectory;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.raft.spi.Transport;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes an empty host one of the founders of a cluster that begins with a backup's state. The host
+ * does not run meanwhile.
+ *
+ * <p>Every founder stores the same first snapshot of a group. That is safe because the cluster id
+ * is a hash of all that the snapshot depends on, so a host with any other state is refused at the
+ * handshake. The first leader then draws a founding id, as for any new group.
+ *
+ * <p><b>Threads.</b> The caller's.
+ */
+@NullMarked
+public record ClusterRestore(
+    Backup backup,
+    long self,
+    LogDirectory directory,
+    @Nullable Path machineRoot,
+    @Nullable Transport transport) {
+  static final String INTERRUPTED =
+      "the restore of a backup into this data directory was interrupted; repeat it";
+
+  private static final int MAX_CHANGES = 1_024;
+
+  /** The upper 24 bits of a restored cluster's id. */
+  private static final long ID_TAG = 0x0bac09;
+
+  private static final int ID_HASH_BITS = 40;
+
+  /**
+   * Refuses a founder whose restore was killed between formatting the log and marking it, so that
+   * only its cluster id shows the restore. Such founders would begin the cluster without its data.
+   */
+  public static void requireNotInterrupted(LogEngine log, long ownClusterId) throws IOException {
+    long id = log.identity().clusterId();
+    if (id >>> ID_HASH_BITS == ID_TAG
+        && id != ownClusterId
+        && LogDirectory.Contents.of(log).isUnused()) {
+      throw new IllegalStateException(INTERRUPTED);
+    }
+  }
+
+  /** Changes nothing before every check has passed. */
+  public void run(Members founders, String token, RestoreLayout layout) throws IOException {
+    if (!founders.addresses().containsKey(self)) {
+      throw new IllegalArgumentException(
+          "member %s is not among the founders %s; name it there, or let it join the restored cluster"
+              .formatted(self, founders.addresses().keySet()));
+    }
+    long hash = founders.clusterId(token + "\0restored from " + backup.info().id());
+    long clusterId = (ID_TAG << ID_HASH_BITS) | (hash & ((1L << ID_HASH_BITS) - 1));
+    boolean isFormatted = directory.isFormatted();
+    if (isFormatted && isRestored(clusterId)) {
+      return;
+    } else if (!isFormatted && machineRoot != null) {
+      RestoredFiles.requireEmpty(machineRoot);
+    }
+    Map<Long, RestoreLayout.Group> groups = layout.groups(founders);
+    Map<Long, SnapshotMetadata> own = new TreeMap<>();
+    for (BackupPart part : backup.info().parts()) {
+      requireSupported(part);
+      RestoreLayout.Group group = groups.get(part.group());
+      if (group != null && group.members().addresses().containsKey(self)) {
+        RestoredFiles.requirePlace(machineRoot, part);
+        own.put(part.group(), firstSnapshot(part, group.members(), clusterId));
+      }
+    }
+    if (!isFormatted) {
+      directory.format(clusterId, self);
+    }
+    try (LogEngine log = directory.open()) {
+      // Started with only some of its groups, the host would found the others again, empty.
+      mark(log, true);
+      for (long group : List.copyOf(own.keySet())) {
+        if (log.recover(group) != null) {
+          own.remove(group);
+        }
+      }
+      copy(log, groups, own);
+      begin(log, own);
+      mark(log, false);
+    }
+  }
+
+  /** Whether the directory holds this restore, finished; throws if it holds anything else. */
+  private boolean isRestored(long clusterId) throws IOException {
+    LogDirectory.Contents found = directory.peek();
+    if (found.clusterId() != clusterId || found.memberId() != self) {
+      throw new BackupException(
+          BackupException.Reason.TARGET_NOT_EMPTY,
+          "the data directory holds %s of member %s in cluster %s; move it and the machine directory away, or restore into others"
+              .formatted(
+                  found.isUnused() ? "an unfinished restore or an unused log" : "the data",
+                  MemberId.text(found.memberId()),
+                  Long.toHexString(found.clusterId())));
+    }
+    return !found.isUnused();
+  }
+
+  static void requireSupported(BackupPart part) throws BackupException {
+    if (part.featureLevel() > HostSettings.FEATURE_LEVEL) {
+      throw new BackupException(
+          BackupException.Reason.TOO_NEW,
+          "group %s of the backup is at feature level %s, and this release supports level %s; use the newer release"
+              .formatted(part.group(), part.featureLevel(), HostSettings.FEATURE_LEVEL));
+    }
+  }
+
+  /** It is far above the backup's index, so no session id of the old cluster is issued again. */
+  private SnapshotMetadata firstSnapshot(BackupPart part, Members members, long clusterId) {
+    Membership first = members.membership();
+    if (transport != null) {
+      Addresses.require(members, transport);
+      first = Addresses.normalized(members, transport);
+    }
+    int level = Math.max(part.featureLevel(), part.isDurable() ? Marker.FEATURE_LEVEL : 0);
+    long index = new Founding(clusterId, 1).successor(part.index(), clusterId).index();
+    return new SnapshotMetadata(
+        new EntryId(firstTerm(index), index),
+        first.withFeatureLevel(level).withLeaseReads(part.leaseReads()));
+  }
+
+  /**
+   * Terms are fencing tokens, so they must not start again. Each generation of indexes gets 2^23 of
+   * them, which keeps the highest below the jump that a new member accepts.
+   */
+  static long firstTerm(long index) {
+    return Founding.generationOf(index) << 23;
+  }
+
+  private static void mark(LogEngine log, boolean isUnfinished) throws IOException {
+    DirectoryState state = log.directoryState();
+    if (state != null) {
+      log.store(state.restoring(isUnfinished));
+    }
+  }
+
+  private void copy(
+      LogEngine log, Map<Long, RestoreLayout.Group> groups, Map<Long, SnapshotMetadata> own)
+      throws IOException {
+    List<RestoredFiles> written = new ArrayList<>();
+    backup.read(
+        part -> {
+          SnapshotMetadata first = own.get(part.group());
+          if (first == null) {
+            return FileSink.NONE;
+          }
+          RestoredFiles files = new RestoredFiles(log, machineRoot, part, first);
+          written.add(files);
+          Optional<StateMachine.Snapshot> replacement =
+              Objects.requireNonNull(groups.get(part.group())).snapshot();
+          if (replacement.isEmpty()) {
+            return files;
+          }
+          ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+          replacement.get().writeTo(bytes);
+          files.accept(
+              BackupPart.SNAPSHOT, bytes.size(), new ByteArrayInputStream(bytes.toByteArray()));
+          return FileSink.NONE;
+        });
+    for (RestoredFiles files : written) {
+      files.commit();
+    }
+  }
+
+  private static void begin(LogEngine log, Map<Long, SnapshotMetadata> own) throws IOException {
+    List<GroupChange> changes = new ArrayList<>();
+    own.forEach((group, first) -> changes.add(GroupChange.bootstrap(group, first)));
+    for (int from = 0; from < changes.size(); from += MAX_CHANGES) {
+      LogEngine.Submission write =
+          log.submitChanges(changes.subList(from, Math.min(changes.size(), from + MAX_CHANGES)));
+      while (!write.advance()) {
+        if (write.waitsForRoom()) {
+          throw new IOException("the log's disk is full; free space, and repeat the restore");
+        }
+      }
+    }
+  }
+}

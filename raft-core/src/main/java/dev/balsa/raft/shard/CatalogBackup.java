@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
+import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.FileSink;
+import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RestoreLayout;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The catalog's part of a backup, and the placement that a new cluster derives from it.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+final class CatalogBackup {
+
+  private CatalogBackup() {}
+
+  /** The state and the list of shards come from one read, so they agree. */
+  static CompletableFuture<GroupImage> capture(Cluster cluster) {
+    return cluster.node().read(() -> image(cluster));
+  }
+
+  private static GroupImage image(Cluster cluster) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    try {
+      cluster.catalog().snapshot().writeTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    Status status = cluster.node().status();
+    BackupPart part =
+        new BackupPart(
+            Shards.CATALOG_GROUP,
+            cluster.host().clusterId(),
+            status.hardState().commit(),
+            Instant.ofEpochMilli(cluster.node().clock().epochMillis()),
+            status.membership().featureLevel(),
+            cluster.node().applicationVersion(),
+            status.membership().leaseReads(),
+            false,
+            1,
+            out.size(),
+            Optional.of(withData(cluster.catalog())));
+    return new GroupImage() {
+      @Override
+      public BackupPart part() {
+        return part;
+      }
+
+      @Override
+      public void copyTo(FileSink sink) throws IOException {
+        sink.accept(BackupPart.SNAPSHOT, out.size(), new ByteArrayInputStream(out.toByteArray()));
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  /** A shard that is still being created has acknowledged nothing, unless it is adopted. */
+  private static List<Long> withData(Catalog catalog) {
+    return catalog.shards.keySet().stream()
+        .filter(id -> catalog.known(id).phase() != ShardInfo.Phase.DELETED)
+        .filter(
+            id ->
+                catalog.known(id).phase() != ShardInfo.Phase.CREATING
+                    || catalog.known(id).isAdopted())
+        .toList();
+  }
+
+  /**
+   * Every founder votes in the catalog, and each shard is on the hosts that {@link #place} picks.
+   */
+  static Map<Long, RestoreLayout.Group> layout(Backup backup, Members founders) throws IOException {
+    Catalog old = read(backup);
+    Map<Long, List<Long>> placement = place(old, founders.addresses().keySet());
+    Map<Long, Placement> rows = new TreeMap<>();
+    Map<Long, RestoreLayout.Group> groups = new TreeMap<>();
+    Set<Long> restored = new TreeSet<>(withData(old));
+    old.shards.forEach(
+        (id, shard) -> {
+          List<Long> hosts = placement.getOrDefault(id, List.of());
+          boolean hasData = restored.contains(id);
+          rows.put(
+              id,
+              new Placement(
+                  shard.operation(),
+                  hasData ? ShardInfo.Phase.READY : shard.phase(),
+                  hosts,
+                  Placement.Move.NONE,
+                  Map.of(),
+                  false,
+                  hasData ? new TreeSet<>(hosts) : Set.of(),
+                  shard.version(),
+                  ""));
+          if (hasData) {
+            groups.put(id, new RestoreLayout.Group(Cluster.sharedMembers(hosts), Optional.empty()));
+          }
+        });
+    // What it knew of hosts and their replicas concerns the old cluster.
+    old.restoreState(
+        new Catalog.Image(new Catalog.State(rows, Set.of(), Set.of()), Catalog.Extension.NONE));
+    groups.put(
+        Shards.CATALOG_GROUP, new RestoreLayout.Group(founders, Optional.of(old.snapshot())));
+    return groups;
+  }
+
+  private static Catalog read(Backup backup) throws IOException {
+    if (!backup.info().isSharded()) {
+      throw new BackupException(
+          BackupException.Reason.UNSUITABLE,
+          backup + " holds no catalog; restore it with the builder's own restore, or as one shard");
+    }
+    BackupPart part = backup.part(Shards.CATALOG_GROUP);
+    if (part.featureLevel() > RaftHost.supportedFeatureLevel()) {
+      throw new BackupException(
+          BackupException.Reason.TOO_NEW,
+          "the backup's catalog is at feature level %s, and this release supports level %s; use the newer release"
+              .formatted(part.featureLevel(), RaftHost.supportedFeatureLevel()));
+    }
+    Catalog catalog = new Catalog(Integer.MAX_VALUE);
+    catalog.restore(backup.catalog());
+    List<Long> others =
+        backup.info().parts().stream().skip(1).map(BackupPart::group).sorted().toList();
+    if (!others.equals(withData(catalog))) {
+      throw new BackupException(
+          BackupException.Reason.UNSUITABLE,
+          backup
+              + " holds other groups than its catalog's shards; use the output of Shards.backup");
+    }
+    return catalog;
+  }
+
+  /**
+   * Keeps each replica whose host id still exists, and puts the others on the hosts with the
+   * fewest.
+   */
+  private static Map<Long, List<Long>> place(Catalog old, Set<Long> hosts) {
+    Map<Long, Integer> load = new TreeMap<>();
+    Map<Long, List<Long>> wanted = new TreeMap<>();
+    old.shards.forEach(
+        (id, shard) -> {
+          if (shard.phase() != ShardInfo.Phase.DELETED) {
+            wanted.put(id, old.destination(id));
+            old.destination(id).forEach(host -> load.merge(host, 1, Integer::sum));
+          }
+        });
+    wanted.replaceAll(
+        (id, before) -> {
+          Set<Long> after = new TreeSet<>(before);
+          after.retainAll(hosts);
+          List<Long> added =
+              hosts.stream()
+                  .filter(host -> !after.contains(host))
+                  .sorted(Comparator.comparing(host -> load.getOrDefault(host, 0)))
+                  .limit(before.size() - after.size())
+                  .toList();
+          added.forEach(host -> load.merge(host, 1, Integer::sum));
+          after.addAll(added);
+          return List.copyOf(after);
+        });
+    return wanted;
+  }
+}

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static dev.balsa.raft.shard.Hosts.SHARD;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.TestCluster;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.spi.LogDirectory;
+import dev.balsa.raft.spi.LogEngine;
+import dev.balsa.raft.spi.LogIdentity;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** All shards are restored into a new cluster, or one into the running cluster. */
+class ShardBackupTest {
+  @TempDir Path root;
+  private Hosts hosts = new Hosts();
+
+  private record Directory(Hosts hosts, long id) implements LogDirectory {
+    @Override
+    public boolean isFormatted() {
+      return hosts.disks.containsKey(id);
+    }
+
+    @Override
+    public void format(long clusterId, long memberId) {
+      hosts.disks.put(
+          id, new MemoryLogEngine(new LogIdentity(clusterId, new MemberId(id, 500 + id), 1)));
+    }
+
+    @Override
+    public LogEngine open() {
+      return hosts.disks.compute(id, (any, disk) -> disk.reopen());
+    }
+  }
+
+  private Backup backUp() throws IOException {
+    Path file = Files.createTempFile(root, "backup", ".tar");
+    try (BackupWriter writer = BackupWriter.to(file)) {
+      add(writer, 1, Shards.CATALOG_GROUP);
+      for (long shard : writer.missingShards()) {
+        add(writer, hosts.await(hosts.on(1).info(shard)).replicas().get(0), shard);
+      }
+      writer.finish();
+    }
+    return Backup.open(file);
+  }
+
+  private void add(BackupWriter writer, long host, long group) throws IOException {
+    try (GroupImage image = hosts.await(hosts.on(host).capture(group))) {
+      writer.add(image);
+    }
+  }
+
+  /** Continues with a new cluster, whose hosts have other addresses. */
+  private void restore(Backup backup, long... ids) throws IOException {
+    hosts = new Hosts();
+    hosts.founders =
+        Members.of(LongStream.of(ids).mapToObj(id -> id + "=new" + id).toArray(String[]::new));
+    for (long id : ids) {
+      hosts.addresses.put(id, "new" + id);
+      hosts.versions.put(id, backup.part(Shards.CATALOG_GROUP).applicationVersion());
+      Directory directory = new Directory(hosts, id);
+      Shards.restore(
+          RaftHost.builder().self(id).storage(directory).bootstrap(hosts.founders, "new"), backup);
+      directory.open();
+    }
+    hosts.startAll();
+  }
+
+  private long add(long host, long shard, long amount) {
+    return hosts.await(hosts.on(host).client(shard).propose(new Leases.Add(amount))).value();
+  }
+
+  private long addOnce(long host, String key) {
+    return hosts.await(hosts.on(host).client(SHARD).proposeOnce(key, new Leases.Add(1))).value();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 4, 5})
+  void aNewClusterHasKeysSessionsTimeVersionAndPlacement(int count) throws IOException {
+    LongStream.rangeClosed(1, 4).forEach(id -> hosts.versions.put(id, 2));
+    hosts.begin();
+    hosts.await(hosts.on(1).raiseVersion(2));
+    hosts.await(hosts.on(1).create(8, Set.of(4L)));
+    hosts.await(hosts.on(1).create(9, Set.of(1L)));
+    hosts.await(hosts.on(1).delete(9));
+    add(4, 8, 20);
+    long granted = hosts.propose(2, new Leases.Grant(60_000));
+    assertThat(addOnce(2, "kept")).isOne();
+    long session = hosts.await(hosts.on(2).client(SHARD).openSession()).id();
+    Backup backup = backUp();
+    var older = RaftNode.<Applied<Long>>builder().group(SHARD).stateMachine(new Leases(1));
+    assertThatThrownBy(() -> older.restore(backup)).hasMessageContaining("application version 2");
+    assertThat(addOnce(2, "later")).isEqualTo(2);
+    long laterSession = hosts.await(hosts.on(2).client(SHARD).openSession()).id();
+
+    restore(backup, LongStream.rangeClosed(1, count).toArray());
+    assertThat(hosts.running.get(1L).clusterId()).isNotEqualTo(TestCluster.CLUSTER);
+    assertThat(addOnce(1, "kept")).isOne();
+    hosts.assertPlaced(1, LongStream.rangeClosed(1, Math.min(count, 3)).boxed().toList());
+    assertThat(hosts.await(hosts.on(1).client(SHARD).openSession()).id())
+        .isGreaterThan(Math.max(session, laterSession));
+    assertThat(hosts.propose(1, new Leases.Negate())).isEqualTo(-1);
+    assertThat(hosts.await(hosts.on(1).<List<Instant>>read(SHARD, state -> state.fired))).isEmpty();
+    hosts.run(70_000);
+    assertThat(hosts.await(hosts.on(1).<List<Instant>>read(SHARD, state -> state.fired)))
+        .singleElement()
+        .matches(time -> time.toEpochMilli() >= granted + 60_000);
+
+    List<Long> replicas = hosts.await(hosts.on(1).info(8)).replicas();
+    assertThat(replicas).containsExactly(count >= 4 ? 4L : 1L);
+    assertThat(add(replicas.get(0), 8, 0)).isEqualTo(20);
+    assertThat(hosts.await(hosts.on(1).info(9)).phase()).isEqualTo(ShardInfo.Phase.DELETED);
+    hosts.await(hosts.on(1).create(10, Set.of(1L)));
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).isEmpty();
+  }
+
+  @Test
+  void aRestoredClusterWithOtherIdsRestartsResizesAndIsRestoredAgain() throws IOException {
+    add(hosts.begin().leader(), SHARD, 5);
+    restore(backUp(), 1, 11, 12, 13);
+    hosts.assertPlaced(5, List.of(1L, 11L, 12L));
+    List.copyOf(hosts.running.keySet()).forEach(hosts::restart);
+    hosts.run(5_000);
+    hosts.await(hosts.on(1).move(SHARD, 1, 13));
+    add(13, SHARD, 1);
+    hosts.assertPlaced(6, List.of(11L, 12L, 13L));
+
+    long fencingToken = hosts.node(hosts.leader()).readyTerm();
+    restore(backUp(), 1, 2, 3);
+    hosts.assertPlaced(6, List.of(1L, 2L, 3L));
+    assertThat(hosts.node(hosts.leader()).readyTerm()).isGreaterThan(fencingToken);
+  }
+
+  @Test
+  void aBackupOfAClusterThatCanRollBackKeepsItsLevel() throws IOException {
+    hosts.featureLevel = 2;
+    add(hosts.begin().leader(), SHARD, 5);
+    restore(backUp(), 1, 2, 3);
+    hosts.assertPlaced(5, List.of(1L, 2L, 3L));
+    assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(2);
+  }
+
+  @Test
+  void aFollowerThatIsCutOffTakesNoBackupAndOpenImagesAreLimited() throws IOException {
+    long leader = hosts.begin().leader();
+    long follower = leader % 3 + 1;
+    try (GroupImage first = hosts.await(hosts.on(follower).capture(SHARD));
+        GroupImage second = hosts.await(hosts.on(follower).capture(SHARD))) {
+      assertThat(second.part().index()).isGreaterThanOrEqualTo(first.part().index());
+      assertThat(hosts.failureOf(hosts.on(follower).capture(SHARD)))
+          .hasMessageContaining("2 backups of this replica are open");
+    }
+    hosts.await(hosts.on(follower).capture(SHARD)).close();
+
+    var node = hosts.node(follower);
+    hosts.crash(leader);
+    hosts.crash(follower % 3 + 1);
+    assertThat(hosts.failureOf(node.capture())).isNotNull();
+  }
+
+  /** Shard 8 on hosts 3 and 4 has a total of 20 in the backup, and of 25 afterwards. */
+  private Backup backUpAndWrite() throws IOException {
+    hosts.begin().await(hosts.on(1).create(8, Set.of(3L, 4L)));
+    add(3, 8, 20);
+    Backup backup = backUp();
+    add(3, 8, 5);
+    hosts.run(1_000);
+    return backup;
+  }
+
+  private void loseBothDisks() {
+    hosts.crash(4);
+    hosts.replaceDisk(3);
+    hosts.replaceDisk(4);
+    assertThat(hosts.await(hosts.on(1).info(8)).phase()).isEqualTo(ShardInfo.Phase.LOST);
+  }
+
+  private void assertRestoredOnBoth() {
+    hosts.run(10_000);
+    assertThat(hosts.await(hosts.on(1).info(8)))
+        .returns(ShardInfo.Phase.READY, ShardInfo::phase)
+        .returns(List.of(3L, 4L), ShardInfo::replicas);
+    assertThat(add(3, 8, 1)).isEqualTo(21);
+    assertThat(add(4, 8, 1)).isEqualTo(22);
+    assertThat(hosts.await(hosts.on(4).replica(8)).node().status().membership().voters().size())
+        .isEqualTo(2);
+  }
+
+  @Test
+  void aLostShardIsRestoredWhileTheOthersKeepTheirWrites() throws IOException {
+    Backup backup = backUpAndWrite();
+    add(1, SHARD, 3);
+    hosts.assertRefused(
+        hosts.on(3).restore(8, backup, Set.of(3L, 4L)), ShardException.Reason.INVALID, "not lost");
+    loseBothDisks();
+    hosts.assertRefused(
+        hosts.on(1).restore(8, backup, Set.of()), ShardException.Reason.NOT_HERE, "[3, 4]");
+
+    hosts.await(hosts.on(3).restore(8, backup, Set.of()));
+    assertRestoredOnBoth();
+    hosts.assertPlaced(3, List.of(1L, 2L, 3L));
+    hosts.assertRefused(
+        hosts.on(4).restore(8, backup, Set.of()), ShardException.Reason.INVALID, "not lost");
+  }
+
+  @Test
+  void hostsThatWereGivenUpCannotJoinTheRestoredShard() throws IOException {
+    Backup backup = backUpAndWrite();
+    hosts.crash(3);
+    hosts.crash(4);
+    hosts.run(4_000);
+    // The transport in memory notices a crash only when it sends.
+    long host = hosts.on(1).catalog().status().leader();
+    hosts.assertRefused(
+        hosts.on(host).restore(8, backup, Set.of(3L)),
+        ShardException.Reason.INVALID,
+        "confirm that they are stopped");
+    hosts.await(hosts.on(host).restore(8, backup, Set.of(3L, 4L)));
+
+    hosts.startAll();
+    assertThat(add(host, 8, 1)).isEqualTo(21);
+    assertThat(hosts.failureOf(hosts.on(3).replica(8))).hasMessageContaining("[" + host + "]");
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas()))
+        .map(UnexpectedReplica::host)
+        .containsExactly(3L, 4L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 4})
+  void aShardRestoreThatIsKilledAtAnyStepCanBeRepeated(long repeatedOn) throws IOException {
+    boolean wasDone = false;
+    for (int steps = 1; !wasDone; steps += 1 + steps / 8) {
+      hosts = new Hosts();
+      Backup backup = backUpAndWrite();
+      loseBothDisks();
+      var killed = hosts.on(3).restore(8, backup, Set.of());
+      for (int i = 0; i < steps; i++) {
+        hosts.step();
+      }
+      wasDone = killed.isDone();
+      hosts.restart(3);
+      hosts.run(8_000);
+      if (hosts.await(hosts.on(1).info(8)).phase() == ShardInfo.Phase.LOST) {
+        assertThat(wasDone).isFalse();
+        hosts.await(hosts.on(repeatedOn).restore(8, backup, Set.of()));
+      }
+      assertRestoredOnBoth();
+    }
+  }
+
+  @Test
+  void aShardedBackupIsNotRestoredAsPlainGroups() throws IOException {
+    hosts.begin();
+    Backup backup = backUp();
+    assertThatThrownBy(() -> RaftHost.builder().restore(backup))
+        .hasMessageContaining("use Shards.restore");
+  }
+}
