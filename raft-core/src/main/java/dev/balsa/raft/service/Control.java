@@ -44,6 +44,9 @@ final class Control implements MachineControl {
   private volatile long publishedTime;
   private volatile long publishedDeadline = NO_DEADLINE;
   private volatile int publishedVersion = 1;
+  private volatile int publishedSessions;
+  private volatile long publishedSessionBytes;
+  volatile SessionLimits publishedLimits = SessionLimits.DEFAULT;
 
   Control(TypedMachine<?, ?> machine, Shapes shapes) {
     this.machine = machine;
@@ -191,6 +194,26 @@ final class Control implements MachineControl {
     }
     publishedTime = time;
     publishedVersion = appliedVersion;
+    SessionRows rows = machine.table.rows;
+    publishedSessions = rows.sessions();
+    publishedSessionBytes = rows.bytes();
+    publishedLimits = rows.limits;
+  }
+
+  @Override
+  public int openSessions() {
+    return publishedSessions;
+  }
+
+  @Override
+  public long sessionBytes() {
+    return publishedSessionBytes;
+  }
+
+  @Override
+  public boolean isSessionTableFull() {
+    SessionLimits limits = publishedLimits;
+    return publishedSessions >= limits.maxSessions || publishedSessionBytes >= limits.maxBytes;
   }
 
   @Override

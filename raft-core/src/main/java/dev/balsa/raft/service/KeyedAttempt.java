@@ -6,6 +6,7 @@ import dev.balsa.raft.node.RaftNode;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The attempts of one {@link TypedClient#proposeOnce} call. Each carries a fence, so that the table
@@ -19,6 +20,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class KeyedAttempt<R> implements Call.Attempt<R> {
   private final Operation.Keyed command;
+  private final Session.@Nullable Owner owner;
   private final NanoClock clock;
   private final long startNanos;
 
@@ -27,9 +29,10 @@ final class KeyedAttempt<R> implements Call.Attempt<R> {
 
   private boolean omitsFence;
 
-  KeyedAttempt(Operation.Keyed command, RaftNode<Applied<R>> first) {
+  KeyedAttempt(Operation.Keyed command, Session.@Nullable Owner owner, RaftNode<Applied<R>> first) {
     Encoding.bytes(out -> Encoding.writeString(command.key(), out)); // throws for a malformed key
     this.command = command;
+    this.owner = owner;
     this.clock = first.clock();
     this.startNanos = clock.nanoTime();
     this.fence = first.status().hardState().commit();
@@ -42,6 +45,9 @@ final class KeyedAttempt<R> implements Call.Attempt<R> {
       operation = new Operation.Fenced(fence, command);
     } else {
       operation = omitsFence ? command : new Operation.Retry(fence, command);
+    }
+    if (owner != null && Operation.hasLevel(node.status(), 3)) {
+      operation = Operation.owned(owner, operation);
     }
     omitsFence = false;
     return node.proposeNoCopy(Operation.CODEC.encode(operation));

@@ -20,6 +20,7 @@ sealed interface Operation {
   int VERSION = 1;
   int MAX_KEY_LENGTH = 255;
   int SETTINGS_KIND = 12;
+  int OWNED_KIND = 16;
 
   Codec<Operation> CODEC = Codec.of(Operation::write, Operation::read);
 
@@ -66,6 +67,17 @@ sealed interface Operation {
       }
     }
   }
+
+  /** A command on behalf of a caller. Needs feature level 3. */
+  record OwnedCommand(Session.Owner owner, Command command) implements Command {
+    @Override
+    public byte[] payload() {
+      return command.payload();
+    }
+  }
+
+  /** {@link Open} or {@link Close} on behalf of a caller. Needs feature level 3. */
+  record OwnedControl(Session.Owner owner, Operation control) implements Operation {}
 
   record Open() implements Operation {}
 
@@ -118,14 +130,46 @@ sealed interface Operation {
 
   /** Whether a member with this status may propose the kinds that need feature level 2. */
   static boolean hasLevelTwo(Status status) {
+    return hasLevel(status, 2);
+  }
+
+  static boolean hasLevel(Status status, int level) {
     // An uncommitted raise may be lost, and the entry would then reach a member that cannot read
     // it.
-    return status.membership().featureLevel() >= 2
+    return status.membership().featureLevel() >= level
         && status.membership().id().index() <= status.hardState().commit();
+  }
+
+  static Operation owned(Session.Owner owner, Operation operation) {
+    return operation instanceof Command command
+        ? new OwnedCommand(owner, command)
+        : new OwnedControl(owner, operation);
+  }
+
+  private static void writeOwned(Session.Owner owner, Operation inner, DataOutputStream out)
+      throws IOException {
+    out.writeByte(OWNED_KIND);
+    out.writeLong(owner.id());
+    out.writeByte(owner.sharePercent());
+    out.writeBoolean(owner.isBound());
+    write(inner, out);
+  }
+
+  private static Operation readOwned(DataInputStream in) throws IOException {
+    Session.Owner owner = new Session.Owner(in.readLong(), in.readByte(), in.readBoolean());
+    Operation inner = read(in);
+    if (!(inner instanceof Command || inner instanceof Open || inner instanceof Close)) {
+      throw new IOException("an entry of kind 16 cannot hold " + inner.getClass().getSimpleName());
+    }
+    return owned(owner, inner);
   }
 
   private static void write(Operation operation, DataOutputStream out) throws IOException {
     out.writeByte(VERSION);
+    if (operation instanceof OwnedCommand owned) {
+      writeOwned(owned.owner(), owned.command(), out);
+      return;
+    }
     if (operation instanceof Plain) {
       out.writeByte(0);
     } else if (operation instanceof Keyed keyed) {
@@ -144,6 +188,8 @@ sealed interface Operation {
       out.writeLong(sequenced.session());
       out.writeLong(sequenced.sequence());
       out.writeLong(sequenced.acknowledged());
+    } else if (operation instanceof OwnedControl owned) {
+      writeOwned(owned.owner(), owned.control(), out);
     } else if (operation instanceof Open) {
       out.writeByte(3);
     } else if (operation instanceof Close close) {
@@ -230,6 +276,7 @@ sealed interface Operation {
       case Skip.KIND ->
           new Skip(
               in.readBoolean(), new SkipId(in.readLong(), in.readLong(), in.readLong()), rest(in));
+      case OWNED_KIND -> readOwned(in);
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

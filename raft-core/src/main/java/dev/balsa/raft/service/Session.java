@@ -2,6 +2,8 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.RejectedException.Reason;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -102,5 +104,33 @@ public final class Session<C, R> {
   /** As {@link TypedClient#closeSession}. Commands still in flight may be rejected. */
   public CompletableFuture<@Nullable Void> close() {
     return client.closeSession(id);
+  }
+
+  /**
+   * The caller that a {@linkplain TypedClient#onBehalfOf client acts for}. Immutable.
+   *
+   * @param id the same for a caller on every member
+   * @param sharePercent how much of {@code maxSessions} and of {@code maxBytes} its sessions, their
+   *     results and its idempotency keys may take; 1 to 100
+   * @param isBound whether only this owner can use and close the sessions that it opens
+   */
+  public record Owner(long id, int sharePercent, boolean isBound) {
+    /** Checks the share. */
+    public Owner {
+      if (sharePercent < 1 || sharePercent > 100) {
+        throw new IllegalArgumentException("sharePercent must be 1 to 100, but is " + sharePercent);
+      }
+    }
+
+    /** An owner whose id is the first 8 bytes of the name's SHA-256. */
+    public static Owner of(String name, int sharePercent, boolean isBound) {
+      byte[] hash = SessionTable.newSha256().digest(name.getBytes(StandardCharsets.UTF_8));
+      return new Owner(ByteBuffer.wrap(hash).getLong(), sharePercent, isBound);
+    }
+
+    /** Its part of a limit, rounded down, but at least 1. */
+    long shareOf(long limit) {
+      return Math.max(1, limit / 100 * sharePercent + limit % 100 * sharePercent / 100);
+    }
   }
 }

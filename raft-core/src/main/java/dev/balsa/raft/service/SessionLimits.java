@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.RaftNode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -68,6 +70,33 @@ public final class SessionLimits {
       throw new IllegalArgumentException("timeToLive must be 1 second to 365 days, but is " + time);
     }
     return new SessionLimits(maxSessions, maxBytes, maxUnacknowledged, time.toMillis());
+  }
+
+  /** The most open sessions. */
+  public int maxSessions() {
+    return maxSessions;
+  }
+
+  /** The bound on the table's size, in bytes. */
+  public long maxBytes() {
+    return maxBytes;
+  }
+
+  /** How far a sequence number may be above the acknowledged one. */
+  public int maxUnacknowledged() {
+    return maxUnacknowledged;
+  }
+
+  /** How long a session or an idempotency key is kept at least. */
+  public Duration timeToLive() {
+    return Duration.ofMillis(timeToLiveMillis);
+  }
+
+  /** The limits as applied on this member; empty if its state machine is not typed. */
+  public static Optional<SessionLimits> of(RaftNode<?> member) {
+    return member.machineControl().orElse(null) instanceof Control control
+        ? Optional.of(control.publishedLimits)
+        : Optional.empty();
   }
 
   private static void requirePositive(String name, long value) {

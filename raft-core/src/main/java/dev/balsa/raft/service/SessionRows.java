@@ -7,10 +7,12 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -35,10 +37,15 @@ final class SessionRows {
   static final byte SETTINGS = 6;
   static final byte FINDINGS = 7;
   static final byte SKIPPED = 8;
+  static final byte KEY_BYTES = 9;
   static final long NO_HORIZON = -1;
 
   private static final byte[] HEADER = {0};
   private static final int VERSION = 1;
+
+  /** The offset of the owner in a session's row, which ends there if it has none. */
+  private static final int OWNER = 2 * Long.BYTES;
+
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
@@ -85,6 +92,22 @@ final class SessionRows {
 
   /** The header as last stored; null before the first change. */
   private byte @Nullable [] storedHeader;
+
+  /** Derived from the rows, by the owner's id and by the id of each of its sessions. */
+  private final Map<Long, Holding> byOwner = new HashMap<>();
+
+  private final Map<Long, Holding> bySession = new HashMap<>();
+
+  /** What one owner has in the table. */
+  static final class Holding {
+    private final long owner;
+    int sessions;
+    long bytes;
+
+    private Holding(long owner) {
+      this.owner = owner;
+    }
+  }
 
   static NavigableMap<byte[], byte[]> newMap() {
     return new TreeMap<>(SessionRows::compare);
@@ -167,6 +190,13 @@ final class SessionRows {
         account(key, old, -1);
       }
       account(key, value, 1);
+      // A session keeps its size and owner.
+      if (old == null || key[0] != SESSION) {
+        charge(key, value, 1);
+        if (old != null) {
+          charge(key, old, -1);
+        }
+      }
     }
   }
 
@@ -174,6 +204,7 @@ final class SessionRows {
     byte[] old = rows.remove(key);
     if (old != null) {
       account(key, old, -1);
+      charge(key, old, -1);
     }
   }
 
@@ -188,10 +219,77 @@ final class SessionRows {
     crc.update(value);
     checksum += sign * crc.getValue();
     // Record shapes can be larger than a low maxBytes, which would then reject every session.
-    bytes += key[0] >= SETTINGS ? 0 : sign * ((long) key.length + value.length + ROW_OVERHEAD);
+    bytes += key[0] >= SETTINGS && key[0] != KEY_BYTES ? 0 : sign * sizeOf(key, value);
     sessions += key[0] == SESSION ? sign : 0;
     removals.set(changed.size(), sign < 0);
     onChanged(key);
+  }
+
+  private static long sizeOf(byte[] key, byte[] value) {
+    return (long) key.length + value.length + ROW_OVERHEAD;
+  }
+
+  /**
+   * Counts a row toward its owner. A session must be added before its results, and outlive them.
+   */
+  private void charge(byte[] key, byte[] value, int sign) {
+    Holding holding = null;
+    if (key[0] == SESSION && value.length > OWNER) {
+      holding = byOwner.computeIfAbsent(longAt(value, OWNER), Holding::new);
+      holding.sessions += sign;
+      if (sign > 0) {
+        bySession.put(longAt(key, 1), holding);
+      } else {
+        bySession.remove(longAt(key, 1));
+      }
+    } else if (key[0] == RESULT && !bySession.isEmpty()) {
+      holding = bySession.get(longAt(key, 1));
+    } else if (key[0] == KEY_BYTES) {
+      holding = byOwner.computeIfAbsent(longAt(key, 1), Holding::new);
+      holding.bytes += sign * longAt(value, Long.BYTES);
+    }
+    if (holding != null) {
+      holding.bytes += sign * sizeOf(key, value);
+      if (holding.bytes == 0) {
+        byOwner.remove(holding.owner);
+      }
+    }
+  }
+
+  @Nullable Holding holdingOf(Session.Owner owner) {
+    return byOwner.get(owner.id());
+  }
+
+  /** Keys are shared and name no owner, so each owner has a sum for each reading of the clock. */
+  void chargeKey(Session.Owner owner, byte[] key, byte[] value) {
+    byte[] sumKey =
+        ByteBuffer.allocate(1 + 2 * Long.BYTES)
+            .put(KEY_BYTES)
+            .putLong(owner.id())
+            .putLong(nowMillis)
+            .array();
+    byte[] old = rows.get(sumKey);
+    long sum = sizeOf(key, value) + (old == null ? 0 : longAt(old, Long.BYTES));
+    put(sumKey, ByteBuffer.allocate(2 * Long.BYTES).putLong(nowMillis).putLong(sum).array());
+  }
+
+  /** The row of a session that has just been opened. */
+  byte[] newSession(Session.@Nullable Owner owner) {
+    ByteBuffer row = ByteBuffer.allocate(owner == null ? OWNER : OWNER + Long.BYTES + 2);
+    row.putLong(nowMillis).putLong(0);
+    if (owner != null) {
+      row.putLong(owner.id())
+          .put((byte) owner.sharePercent())
+          .put((byte) (owner.isBound() ? 1 : 0));
+    }
+    return row.array();
+  }
+
+  static Session.@Nullable Owner ownerOf(byte[] session) {
+    int share = OWNER + Long.BYTES;
+    return session.length == OWNER
+        ? null
+        : new Session.Owner(longAt(session, OWNER), session[share], session[share + 1] != 0);
   }
 
   NavigableMap<byte[], byte[]> ofKind(byte kind) {

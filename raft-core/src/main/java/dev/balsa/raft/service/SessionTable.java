@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.service.SessionRows.longAt;
 
 import dev.balsa.raft.service.RejectedException.Reason;
+import dev.balsa.raft.service.Session.Owner;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,7 +49,7 @@ final class SessionTable<R> {
   SessionRows rows = new SessionRows();
 
   private final Codec<R> results;
-  private final MessageDigest sha256;
+  private final MessageDigest sha256 = newSha256();
   private final ExpiryTimer timer = new ExpiryTimer();
 
   /**
@@ -75,8 +76,11 @@ final class SessionTable<R> {
 
   SessionTable(Codec<R> results) {
     this.results = results;
+  }
+
+  static MessageDigest newSha256() {
     try {
-      sha256 = MessageDigest.getInstance("SHA-256");
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JVM has SHA-256", e);
     }
@@ -91,12 +95,21 @@ final class SessionTable<R> {
 
   Applied<R> applyCommand(Operation.Command command, long index, Execution<R> execution)
       throws Exception {
+    return applyCommand(command, null, index, execution);
+  }
+
+  private Applied<R> applyCommand(
+      Operation.Command command, @Nullable Owner caller, long index, Execution<R> execution)
+      throws Exception {
+    if (command instanceof Operation.OwnedCommand owned) {
+      return applyCommand(owned.command(), owned.owner(), index, execution);
+    }
     if (command instanceof Operation.Keyed keyed) {
-      return runOnce(keyOf(keyed), "the idempotency key", command, index, execution);
+      return runOnce(keyOf(keyed), "the idempotency key", command, caller, index, execution);
     }
     if (command instanceof Operation.Retry retry) {
       boolean isLate = rows.expiredKeyIndex > retry.afterIndex();
-      return applyKeyed(retry.keyed(), isLate, index, execution);
+      return applyKeyed(retry.keyed(), caller, isLate, index, execution);
     }
     if (command instanceof Operation.Fenced fenced) {
       // Indexes start again if the data is used to bootstrap a new cluster. One from the old log
@@ -109,10 +122,10 @@ final class SessionTable<R> {
             index,
             clock());
       }
-      return applyKeyed(fenced.keyed(), isLate, index, execution);
+      return applyKeyed(fenced.keyed(), caller, isLate, index, execution);
     }
     if (command instanceof Operation.Sequenced sequenced) {
-      return applySequenced(sequenced, index, execution);
+      return applySequenced(sequenced, caller, index, execution);
     }
     try {
       return Applied.of(execution.run(), index, false, clock());
@@ -123,6 +136,9 @@ final class SessionTable<R> {
 
   /** Whether an operator has skipped a command with this one's key or sequence number. */
   boolean wasSkipped(Operation.Command command) {
+    if (command instanceof Operation.OwnedCommand owned) {
+      return wasSkipped(owned.command());
+    }
     Operation.Command plain = command;
     if (command instanceof Operation.Retry retry) {
       plain = retry.keyed();
@@ -153,17 +169,23 @@ final class SessionTable<R> {
   }
 
   private Applied<R> applyKeyed(
-      Operation.Keyed keyed, boolean isLate, long index, Execution<R> execution) throws Exception {
+      Operation.Keyed keyed,
+      @Nullable Owner caller,
+      boolean isLate,
+      long index,
+      Execution<R> execution)
+      throws Exception {
     // The key may be among those that expired during the call, and the command would run twice.
     if (isLate && rows.get(keyOf(keyed)) == null) {
       RejectedException late =
           RejectedException.late(rows.expiredKeyIndex, rows.limits.timeToLiveMillis);
       return Applied.rejected(late, index, clock());
     }
-    return applyCommand(keyed, index, execution);
+    return applyCommand(keyed, caller, index, execution);
   }
 
-  private Applied<R> applySequenced(Operation.Sequenced command, long index, Execution<R> execution)
+  private Applied<R> applySequenced(
+      Operation.Sequenced command, @Nullable Owner caller, long index, Execution<R> execution)
       throws Exception {
     long id = command.session();
     long sequence = command.sequence();
@@ -175,9 +197,19 @@ final class SessionTable<R> {
           "session %s was closed, was idle for over %s ms, or never existed in this group; open a new one"
               .formatted(id, rows.limits.timeToLiveMillis));
     }
+    Owner owner = SessionRows.ownerOf(session);
+    // Before any change: another caller could read the results, or drop them by acknowledging.
+    if (!mayUse(owner, caller)) {
+      return reject(
+          Reason.SESSION_EXPIRED,
+          index,
+          "session %s is bound to another caller; open a new one".formatted(id));
+    }
     // A delayed attempt carries an older acknowledgement, which must not reopen sequence numbers.
     long acknowledged = Math.max(command.acknowledged(), longAt(session, AFTER_TIME));
-    putSession(id, acknowledged);
+    byte[] used = session.clone();
+    ByteBuffer.wrap(used).putLong(rows.nowMillis).putLong(acknowledged);
+    rows.put(sessionKey(id), used);
     removeResults(id, longAt(session, AFTER_TIME), acknowledged);
     if (sequence <= acknowledged) {
       return reject(
@@ -194,7 +226,11 @@ final class SessionTable<R> {
           "sequence number %s is more than maxUnacknowledged=%s above the acknowledged %s; wait for earlier commands, or raise the limit"
               .formatted(sequence, rows.limits.maxUnacknowledged, acknowledged));
     }
-    return runOnce(key, "the sequence number", command, index, execution);
+    return runOnce(key, "the sequence number", command, owner, index, execution);
+  }
+
+  private static boolean mayUse(@Nullable Owner owner, @Nullable Owner caller) {
+    return owner == null || !owner.isBound() || (caller != null && caller.id() == owner.id());
   }
 
   /** Removes a session's results above {@code after}, up to {@code last}. It has none below. */
@@ -207,7 +243,12 @@ final class SessionTable<R> {
   }
 
   private Applied<R> runOnce(
-      byte[] key, String what, Operation.Command command, long index, Execution<R> execution)
+      byte[] key,
+      String what,
+      Operation.Command command,
+      @Nullable Owner payer,
+      long index,
+      Execution<R> execution)
       throws Exception {
     byte[] fingerprint = Arrays.copyOf(sha256.digest(command.payload()), FINGERPRINT_BYTES);
     byte[] cached = rows.get(key);
@@ -225,6 +266,9 @@ final class SessionTable<R> {
     if (isFull()) {
       return rejectAsFull(index);
     }
+    if (payer != null && hasUsedItsBytes(payer)) {
+      return rejectAtShare(payer, "maxBytes", rows.limits.maxBytes, index);
+    }
     R result;
     try {
       result = execution.run();
@@ -236,11 +280,18 @@ final class SessionTable<R> {
                 out.writeByte(REJECTION);
                 undone.rejection.writeResult(out);
               });
-      rows.put(key, row(-index, fingerprint, stored));
+      store(key, row(-index, fingerprint, stored), payer);
       return Applied.rejected(undone.rejection, index, clock());
     }
-    rows.put(key, resultRow(index, fingerprint, result));
+    store(key, resultRow(index, fingerprint, result), payer);
     return Applied.of(result, index, false, clock());
+  }
+
+  private void store(byte[] key, byte[] row, @Nullable Owner payer) {
+    rows.put(key, row);
+    if (payer != null && key[0] == SessionRows.KEY) {
+      rows.chargeKey(payer, key, row);
+    }
   }
 
   private byte[] resultRow(long index, byte[] fingerprint, @Nullable R result) {
@@ -251,7 +302,10 @@ final class SessionTable<R> {
       return row(index, fingerprint, results.encode(result));
     } catch (RuntimeException e) {
       // The command has run. Failing here would stop every member, and again at each replay.
-      LOG.warn("the result at index {} does not encode, so a retry cannot get it", index, e);
+      // The message can quote a client's text, which must not forge log lines.
+      Throwable logged = new Throwable(e.toString().replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?"));
+      logged.setStackTrace(e.getStackTrace());
+      LOG.warn("the result at index {} does not encode, so a retry cannot get it", index, logged);
       return row(-index, fingerprint, new byte[] {UNENCODABLE_RESULT});
     }
   }
@@ -295,11 +349,21 @@ final class SessionTable<R> {
 
   /** Applies an operation that carries no command. */
   Applied<R> applyControl(Operation operation, long index) {
+    return applyControl(operation, null, index);
+  }
+
+  private Applied<R> applyControl(Operation operation, @Nullable Owner caller, long index) {
+    if (operation instanceof Operation.OwnedControl owned) {
+      return applyControl(owned.control(), owned.owner(), index);
+    }
     if (operation instanceof Operation.Open) {
-      return open(index);
+      return open(caller, index);
     }
     if (operation instanceof Operation.Close close) {
-      close(close.session());
+      byte[] session = rows.get(sessionKey(close.session()));
+      if (session != null && mayUse(SessionRows.ownerOf(session), caller)) {
+        close(close.session());
+      }
     } else if (operation instanceof Operation.Tick tick) {
       // Members time overlapping intervals. Each moment counts once, and a short tick of one
       // member does not void a longer one of another.
@@ -350,7 +414,7 @@ final class SessionTable<R> {
     timer.pause(Math.min(millis, rows.limits.timeToLiveMillis));
   }
 
-  private Applied<R> open(long index) {
+  private Applied<R> open(@Nullable Owner owner, long index) {
     if (rows.sessions() >= rows.limits.maxSessions) {
       return rejectAtLimit(
           "maxSessions",
@@ -361,15 +425,24 @@ final class SessionTable<R> {
     if (isFull()) {
       return rejectAsFull(index);
     }
+    if (owner != null) {
+      SessionRows.Holding holding = rows.holdingOf(owner);
+      if (holding != null && holding.sessions >= owner.shareOf(rows.limits.maxSessions)) {
+        return rejectAtShare(owner, "maxSessions", rows.limits.maxSessions, index);
+      }
+      if (hasUsedItsBytes(owner)) {
+        return rejectAtShare(owner, "maxBytes", rows.limits.maxBytes, index);
+      }
+    }
     // Indexes start again if the data is used to bootstrap a new cluster; ids must not.
     rows.lastSession = Math.max(index, rows.lastSession + 1);
-    putSession(rows.lastSession, 0);
+    rows.put(sessionKey(rows.lastSession), rows.newSession(owner));
     return Applied.control(index, rows.lastSession, clock());
   }
 
   private void close(long id) {
-    rows.remove(sessionKey(id));
     rows.remove(resultKey(id, 0), resultKey(id, Long.MAX_VALUE));
+    rows.remove(sessionKey(id));
   }
 
   private void advanceTo(long millis, long index) {
@@ -377,6 +450,11 @@ final class SessionTable<R> {
     rows.touchHeader();
     setAgeError(0);
     forgetExpiredKeys(cutoff());
+    for (byte[] key : List.copyOf(rows.ofKind(SessionRows.KEY_BYTES).keySet())) {
+      if (longAt(key, 1 + Long.BYTES) <= cutoff()) {
+        rows.remove(key);
+      }
+    }
     long newestKey = 0;
     for (byte[] key : usedUntil(cutoff())) {
       if (key[0] == SessionRows.SESSION) {
@@ -427,6 +505,20 @@ final class SessionTable<R> {
     return rows.bytes() >= rows.limits.maxBytes;
   }
 
+  private boolean hasUsedItsBytes(Owner owner) {
+    long share = owner.shareOf(rows.limits.maxBytes);
+    SessionRows.Holding holding = rows.bytes() < share ? null : rows.holdingOf(owner);
+    return holding != null && holding.bytes >= share;
+  }
+
+  private Applied<R> rejectAtShare(Owner owner, String limit, long value, long index) {
+    return rejectAtLimit(
+        limit,
+        index,
+        "this caller has used its share of the session table, %s %% of %s=%s; close its sessions, wait for its entries to expire, or raise the share or the limit"
+            .formatted(owner.sharePercent(), limit, value));
+  }
+
   private Applied<R> rejectAsFull(long index) {
     return rejectAtLimit(
         "maxBytes",
@@ -445,10 +537,6 @@ final class SessionTable<R> {
 
   private ExpiryTimer.@Nullable Reading clock() {
     return rows.isEmpty() ? null : new ExpiryTimer.Reading(timer, rows.nowMillis, rows.limits);
-  }
-
-  private void putSession(long id, long acknowledged) {
-    rows.put(sessionKey(id), stamped(acknowledged));
   }
 
   private byte[] stamped(long value) {

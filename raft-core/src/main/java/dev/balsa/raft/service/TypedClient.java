@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -44,12 +45,15 @@ public final class TypedClient<C, R> {
   private final @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup;
 
   private final Duration retryTime;
+  private final Session.@Nullable Owner owner;
 
   private TypedClient(
       Codec<C> commands,
       @Nullable Route<R> route,
       @Nullable Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup,
-      Duration retryTime) {
+      Duration retryTime,
+      Session.@Nullable Owner owner) {
+    this.owner = owner;
     this.lookup = lookup;
     this.commands = Objects.requireNonNull(commands, "commands");
     this.route = route;
@@ -70,7 +74,7 @@ public final class TypedClient<C, R> {
    */
   public static <C, R> TypedClient<C, R> ofMembers(
       Codec<C> commands, Supplier<List<RaftNode<Applied<R>>>> members) {
-    return new TypedClient<>(commands, new Route<>(members), null, DEFAULT_RETRY_TIME);
+    return new TypedClient<>(commands, new Route<>(members), null, DEFAULT_RETRY_TIME, null);
   }
 
   /**
@@ -81,7 +85,7 @@ public final class TypedClient<C, R> {
    */
   public static <C, R> TypedClient<C, R> ofLookup(
       Codec<C> commands, Supplier<CompletableFuture<RaftNode<Applied<R>>>> lookup) {
-    return new TypedClient<>(commands, null, lookup, DEFAULT_RETRY_TIME);
+    return new TypedClient<>(commands, null, lookup, DEFAULT_RETRY_TIME, null);
   }
 
   /**
@@ -95,7 +99,17 @@ public final class TypedClient<C, R> {
     if (time.isNegative() || time.compareTo(MAX_RETRY_TIME) > 0) {
       throw new IllegalArgumentException("the retry time must be 0 to 1 day, but is " + time);
     }
-    return new TypedClient<>(commands, route, lookup, time);
+    return new TypedClient<>(commands, route, lookup, time, owner);
+  }
+
+  /**
+   * A view of this client for one caller of a service. The sessions that it opens and the keys that
+   * it adds count toward the owner's share of the table. Below feature level 3 nothing is counted,
+   * and the session calls of a {@linkplain Session.Owner#isBound bound} owner are refused.
+   */
+  public TypedClient<C, R> onBehalfOf(Session.Owner caller) {
+    return new TypedClient<>(
+        commands, route, lookup, retryTime, Objects.requireNonNull(caller, "caller"));
   }
 
   /** Proposes a command as {@link RaftNode#propose} does: no retries and no deduplication. */
@@ -135,7 +149,7 @@ public final class TypedClient<C, R> {
         command,
         retryTime,
         Route::current,
-        (payload, first) -> new KeyedAttempt<>(new Operation.Keyed(key, payload), first));
+        (payload, first) -> new KeyedAttempt<>(new Operation.Keyed(key, payload), owner, first));
   }
 
   /**
@@ -201,8 +215,29 @@ public final class TypedClient<C, R> {
   }
 
   private Call.Attempt<R> attemptOf(Operation operation) {
-    byte[] entry = Operation.CODEC.encode(operation);
-    return node -> node.proposeNoCopy(entry);
+    Session.Owner caller = owner;
+    // A session's row names the owner that pays for it, so only a bound one must say who calls.
+    if (caller == null
+        || operation instanceof Operation.Plain
+        || !(caller.isBound() || operation instanceof Operation.Open)) {
+      byte[] entry = Operation.CODEC.encode(operation);
+      return node -> node.proposeNoCopy(entry);
+    }
+    return node -> {
+      if (Operation.hasLevel(node.status(), 3)) {
+        return node.proposeNoCopy(Operation.CODEC.encode(Operation.owned(caller, operation)));
+      }
+      if (!caller.isBound()) {
+        return node.proposeNoCopy(Operation.CODEC.encode(operation));
+      }
+      // Retryable, because a member that lags or has just started may not know the level yet.
+      return CompletableFuture.failedFuture(
+          new RefusedException(
+              new Refusal(
+                  Refusal.Reason.CHANGE_PENDING,
+                  node.status().leader(),
+                  "bound sessions need feature level 3 and a committed configuration; raise the level, or retry")));
+    };
   }
 
   private CompletableFuture<Applied<R>> submit(

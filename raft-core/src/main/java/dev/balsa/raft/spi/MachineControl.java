@@ -72,6 +72,21 @@ public interface MachineControl {
    */
   long deadlineMillis();
 
+  /** The open sessions as of the last applied batch. */
+  default int openSessions() {
+    return 0;
+  }
+
+  /** What counts toward the session table's {@code maxBytes}, as of that batch. */
+  default long sessionBytes() {
+    return 0;
+  }
+
+  /** Whether the session table was at {@code maxSessions} or {@code maxBytes} after that batch. */
+  default boolean isSessionTableFull() {
+    return false;
+  }
+
   /** The machine's part in recording the group's settings; empty if it takes none. */
   default Optional<Settings> settingsControl() {
     return Optional.empty();

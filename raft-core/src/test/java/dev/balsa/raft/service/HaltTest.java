@@ -5,6 +5,7 @@ import static dev.balsa.raft.service.ReopenTest.plain;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryNetwork;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeListener;
@@ -67,6 +68,19 @@ class HaltTest {
 
   private RaftNode<Applied<Long>> node(long id) {
     return group.nodes.get(id);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void controlCharactersOfAFailureAreEscapedInTheLog(int level) {
+    start(id -> new Fragile.InMemory(false), level);
+    try (CapturedLog log = new CapturedLog()) {
+      propose(-1);
+      group.runUntil(() -> events.contains("failed"));
+      assertThat(log.text())
+          .contains("IllegalArgumentException: bad\\u000aamount -1", "Fragile.check(")
+          .doesNotContain("bad\namount");
+    }
   }
 
   /** Commits these amounts as one batch. */

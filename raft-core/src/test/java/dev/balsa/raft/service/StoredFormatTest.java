@@ -94,6 +94,11 @@ class StoredFormatTest {
         "01 09 0000000000000009 00000001 6b ab");
     assertEntry(new Operation.RestampingLimits(SessionLimits.DEFAULT), "01 08" + DEFAULT_LIMITS);
     assertEntry(new Operation.Open(), "01 03");
+    Session.Owner owner = new Session.Owner(5, 50, true);
+    assertEntry(Operation.owned(owner, new Operation.Open()), "01 10 0000000000000005 32 01 01 03");
+    assertEntry(
+        Operation.owned(owner, new Operation.Fenced(9, new Operation.Keyed("k", payload))),
+        "01 10 0000000000000005 32 01 01 09 0000000000000009 00000001 6b ab");
     assertEntry(new Operation.Close(7), "01 04 0000000000000007");
     assertEntry(new Operation.Tick(1, 2), "01 05 0000000000000001 0000000000000002");
     assertEntry(new Operation.Limits(SessionLimits.DEFAULT), "01 06" + DEFAULT_LIMITS);

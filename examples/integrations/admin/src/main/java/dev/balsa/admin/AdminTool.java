@@ -41,6 +41,8 @@ import picocli.CommandLine.ScopeType;
       ReplicaCommands.Skip.class,
       ReplicaCommands.Replace.class,
       ReplicaCommands.Restart.class,
+      SessionCommands.Show.class,
+      SessionCommands.SetLimits.class,
       PlacementCommands.Recover.class,
       PlacementCommands.Resize.class,
       PlacementCommands.Unexpected.class,

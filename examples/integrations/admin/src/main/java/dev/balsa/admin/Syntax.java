@@ -31,6 +31,7 @@ final class Syntax {
         .registerConverter(long.class, converter(Syntax::number))
         .registerConverter(Long.class, converter(Syntax::number))
         .registerConverter(int.class, converter(Syntax::smallNumber))
+        .registerConverter(Integer.class, converter(Syntax::smallNumber))
         .registerConverter(Duration.class, converter(Syntax::duration))
         .registerConverter(Path.class, converter(Syntax::path));
   }
@@ -78,6 +79,14 @@ final class Syntax {
 
   static boolean isCatalog(String text) {
     return text.strip().equalsIgnoreCase("catalog");
+  }
+
+  /** A number of bytes, with or without a unit. */
+  static final class Size implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String text) throws Exception {
+      return converter(Quantities::parseBytes).convert(text);
+    }
   }
 
   /** A group's id, or {@code catalog}. */

@@ -91,6 +91,27 @@ class AdminToolTest {
   }
 
   @Test
+  void showsAFullSessionTableAndChangesItsLimits() throws Exception {
+    cluster.start(directory, 1, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    options = List.of("--endpoints", cluster.host(1).address);
+    run(0, "set-session-limits --max-sessions 1 --max-bytes 2MiB");
+    var client = TypedClient.of(TestCluster.PROTOCOL.commands(), cluster.host(1).node);
+    client.openSession().get();
+    assertThat(column("members", "problems")).containsExactly("[session table full]");
+    assertThat(column("sessions", "sessions")).containsExactly("1");
+
+    fails(2, "set-session-limits", "name a limit");
+    fails(1, "set-session-limits --max-sessions 0", "at least 1, but is 0");
+    fails(1, "set-session-limits --time-to-live 10m", "not confirmed");
+    run(0, "set-session-limits --max-sessions 5 --time-to-live 10m --yes");
+    assertThat(column("members", "problems")).containsExactly("[]");
+    assertThat(List.of("max_sessions", "max_bytes", "time_to_live_seconds"))
+        .flatMap(name -> column("sessions", name))
+        .containsExactly("5", "2097152", "600");
+    client.openSession().get();
+  }
+
+  @Test
   void administersOneGroup() throws Exception {
     start(false);
     assertThat(run(0, "hosts"))

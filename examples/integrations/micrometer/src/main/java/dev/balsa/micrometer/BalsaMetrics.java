@@ -3,6 +3,7 @@ package dev.balsa.micrometer;
 
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.HostMetrics;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.wal.Wal;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
   private final List<Function<MeterSet, TaggedMeters>> taggedKinds = new ArrayList<>();
   private final List<MeterSet> totals = new ArrayList<>();
   private final List<TaggedMeters> tagged = new ArrayList<>();
+  private final List<Source> sources = new ArrayList<>();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(BalsaMetrics::daemon);
 
@@ -94,11 +97,38 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     if (wal != null) {
       register(meters, wal);
     }
+    sources.forEach(source -> source.register(meters));
     if (tagged.isEmpty() && !taggedKinds.isEmpty()) {
       var unused = timer.scheduleWithFixedDelay(this::refresh, 1, 1, TimeUnit.SECONDS);
     }
     taggedKinds.forEach(kind -> tagged.add(kind.apply(meters)));
     refresh();
+  }
+
+  /**
+   * Adds the metrics of another component, such as {@code remoteServer::visitMetrics}, to the
+   * registries that are bound now or later.
+   *
+   * @return removes them again; run it when that component closes
+   */
+  public synchronized Runnable include(Consumer<MetricVisitor> metrics) {
+    Source source = new Source(metrics, new ArrayList<>());
+    sources.add(source);
+    totals.forEach(source::register);
+    return () -> exclude(source);
+  }
+
+  private synchronized void exclude(Source source) {
+    sources.remove(source);
+    source.sets.forEach(MeterSet::remove);
+  }
+
+  private record Source(Consumer<MetricVisitor> metrics, List<MeterSet> sets) {
+    void register(MeterSet host) {
+      MeterSet meters = host.sibling();
+      sets.add(meters);
+      metrics.accept(meters);
+    }
   }
 
   /** Without isStorageLow, which updates a cache that belongs to the log's writer. */
@@ -127,6 +157,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     timer.shutdown();
     tagged.forEach(meters -> meters.retain(Set.of()));
     tagged.clear();
+    List.copyOf(sources).forEach(this::exclude);
     totals.forEach(MeterSet::remove);
     totals.clear();
   }

@@ -29,6 +29,11 @@ final class MeterSet implements MetricVisitor {
     this.tags = tags;
   }
 
+  /** An empty set with the same tags. */
+  MeterSet sibling() {
+    return new MeterSet(registry, tags);
+  }
+
   /** An empty set with one more tag. */
   MeterSet tagged(String key, long id) {
     return new MeterSet(registry, tags.and(key, Long.toUnsignedString(id)));

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
@@ -169,5 +170,20 @@ class BalsaMetricsTest {
         .hasMessageContaining("transport(...)");
     assertThatThrownBy(() -> BalsaMetrics.of(host).wal(new ObservedLog(log)))
         .hasMessageContaining("start the host first");
+  }
+
+  @Test
+  void includedMetricsComeAndGoWithTheirComponent() {
+    Metric open = new Metric(Metric.Kind.GAUGE, "port_open", "connections", "Open connections");
+    try (BalsaMetrics metrics = BalsaMetrics.of(host).build()) {
+      Runnable remove = metrics.include(visitor -> visitor.gauge(open, () -> 1));
+      metrics.bindTo(registry);
+      assertThat(gauge("port_open")).isEqualTo(1);
+      remove.run();
+      assertThat(gauge("port_open")).isNaN();
+      metrics.include(visitor -> visitor.gauge(open, () -> 2));
+      assertThat(gauge("port_open")).isEqualTo(2);
+    }
+    assertThat(gauge("port_open")).isNaN();
   }
 }

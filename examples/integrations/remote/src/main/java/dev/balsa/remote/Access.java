@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.GroupSettings;
+import dev.balsa.raft.service.Session;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.Authorizer.Action;
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -9,11 +13,16 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,13 +30,21 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class Access implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final int DEFAULT_SHARE_PERCENT = 50;
   private static final Context.Key<Caller> CALLER = Context.key("caller");
 
   private final Authorizer authorizer;
   private final AtomicBoolean hasThrown = new AtomicBoolean();
 
-  Access(Authorizer authorizer) {
+  /** 0 for the default, which applies only to groups in strict mode. */
+  private final int sharePercent;
+
+  private final boolean bindsSessions;
+
+  Access(Authorizer authorizer, int sharePercent, boolean bindsSessions) {
     this.authorizer = authorizer;
+    this.sharePercent = sharePercent;
+    this.bindsSessions = bindsSessions;
   }
 
   /** The caller of the gRPC method that is running. */
@@ -38,15 +55,44 @@ final class Access implements ServerInterceptor {
   @Override
   public <I, O> ServerCall.Listener<I> interceptCall(
       ServerCall<I, O> call, Metadata headers, ServerCallHandler<I, O> next) {
-    SSLSession tls = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    try {
-      Caller caller =
-          new Caller(tls == null ? null : (X509Certificate) tls.getPeerCertificates()[0]);
-      return Contexts.interceptCall(
-          Context.current().withValue(CALLER, caller), call, headers, next);
-    } catch (SSLPeerUnverifiedException e) {
-      throw new IllegalStateException("the handshake requires a client certificate", e);
+    ServerConnection connection = ServerConnection.ofStartingCall();
+    Caller caller = connection.caller;
+    if (caller == null) {
+      caller = identify(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+      connection.caller = caller;
     }
+    return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+  }
+
+  private Caller identify(@Nullable SSLSession tls) {
+    int share = sharePercent == 0 ? DEFAULT_SHARE_PERCENT : sharePercent;
+    if (tls == null) {
+      // Behind a proxy all clients have one address, so each connection counts as a caller.
+      return new Caller(
+          null, new Session.Owner(ThreadLocalRandom.current().nextLong(), share, false));
+    }
+    try {
+      X509Certificate certificate = (X509Certificate) tls.getPeerCertificates()[0];
+      String subject = certificate.getSubjectX500Principal().getName();
+      String name = subject.isEmpty() ? alternativeNames(certificate) : subject;
+      return new Caller(certificate, Session.Owner.of(name, share, bindsSessions));
+    } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
+      throw new IllegalStateException("the handshake requires a valid client certificate", e);
+    }
+  }
+
+  /** A certificate without a subject, as SPIFFE issues them, must have these. */
+  private static String alternativeNames(X509Certificate certificate)
+      throws CertificateParsingException {
+    return Arrays.deepToString(
+        certificate.getSubjectAlternativeNames().stream().map(List::toArray).toArray());
+  }
+
+  /** The client with which a caller's sessions and keys are proposed to this replica. */
+  <C, R> TypedClient<C, R> onBehalfOf(Caller caller, RaftNode<?> node, TypedClient<C, R> client) {
+    // A service of an earlier release may rely on one caller having the whole table.
+    boolean isLimited = sharePercent == 0 ? GroupSettings.of(node).isStrict() : sharePercent < 100;
+    return isLimited || bindsSessions ? client.onBehalfOf(caller.owner) : client;
   }
 
   void check(Caller caller, Action action, long group) {

@@ -18,6 +18,7 @@ import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MoveRequest;
 import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.RecoveryReport;
+import dev.balsa.remote.proto.SessionLimitsRequest;
 import dev.balsa.remote.proto.SkipRequest;
 import dev.balsa.remote.proto.SnapshotReport;
 import dev.balsa.remote.proto.Target;
@@ -82,6 +83,22 @@ final class AdminService extends AdminGrpc.AdminImplBase {
           return node(in)
               .takeSnapshot()
               .thenApply(index -> SnapshotReport.newBuilder().setIndex(index).build());
+        });
+  }
+
+  @Override
+  public void changeSessionLimits(SessionLimitsRequest in, StreamObserver<Empty> out) {
+    change(
+        "ChangeSessionLimits",
+        in,
+        in.getGroup(),
+        out,
+        () -> {
+          RaftNode<?> node = groups.node(in.getGroup());
+          if (groups.shards() != null && node.equals(groups.main())) {
+            throw new IllegalArgumentException("the catalog has no clients; name a shard");
+          }
+          return SessionTables.changeLimits(node, in.getLimits());
         });
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.service.Session;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,7 +20,10 @@ public final class Caller {
   private final @Nullable X509Certificate certificate;
   private final Optional<String> commonName;
 
-  Caller(@Nullable X509Certificate certificate) {
+  final Session.Owner owner;
+
+  Caller(@Nullable X509Certificate certificate, Session.Owner owner) {
+    this.owner = owner;
     this.certificate = certificate;
     this.commonName = certificate().flatMap(Caller::commonNameOf);
   }

@@ -2,6 +2,8 @@
 package dev.balsa.remote;
 
 import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Failure;
@@ -175,6 +177,11 @@ final class DataService extends DataGrpc.DataImplBase {
       }
       inFlight.leave();
       done.accept(this);
+    }
+
+    @Override
+    public <C, R> TypedClient<C, R> forCaller(RaftNode<?> node, TypedClient<C, R> client) {
+      return access.onBehalfOf(Objects.requireNonNull(from.caller), node, client);
     }
 
     /** Saves the apply thread from computing answer after answer that would be dropped. */

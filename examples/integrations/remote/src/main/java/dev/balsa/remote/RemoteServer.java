@@ -163,6 +163,8 @@ public final class RemoteServer implements AutoCloseable {
     private int maxConnections = 1024;
     private int maxRequests = 8192;
     private long memoryBytes;
+    private int sessionSharePercent;
+    private boolean bindsSessions;
 
     Builder(LocalGroups groups, @Nullable TypedCalls<?, ?, ?, ?, ?> calls) {
       this.groups = groups;
@@ -260,6 +262,27 @@ public final class RemoteServer implements AutoCloseable {
       return this;
     }
 
+    /**
+     * How much of a group's {@code maxSessions} and {@code maxBytes} one caller may take with its
+     * sessions and idempotency keys; 1 to 100. By default 50 with the preset or {@link
+     * #bindSessions}, and otherwise 100. A caller is a certificate's subject, or a connection
+     * without TLS. It has no effect below feature level 3.
+     */
+    public Builder sessionSharePercent(int percent) {
+      sessionSharePercent = Wire.inRange("sessionSharePercent", percent, 100);
+      return this;
+    }
+
+    /**
+     * Lets only a certificate with the same subject use or close a session that is opened through
+     * this server. Idempotency keys stay shared. It needs TLS and feature level 3; set it on all
+     * hosts.
+     */
+    public Builder bindSessions() {
+      bindsSessions = true;
+      return this;
+    }
+
     private MemoryBudget budget() {
       long minimum = MemoryBudget.minimum(maxMessageBytes);
       if (memoryBytes == 0) {
@@ -287,6 +310,10 @@ public final class RemoteServer implements AutoCloseable {
       InetSocketAddress given = Wire.address(bind);
       InetAddress ip = InetAddress.getByName(given.getHostString());
       Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
+      if (bindsSessions && tls == null) {
+        throw new IllegalArgumentException(
+            "bindSessions needs client certificates to know the callers; set tls(...)");
+      }
       MemoryBudget budget = budget();
       PortMeters meters = new PortMeters();
       var security =
@@ -302,7 +329,7 @@ public final class RemoteServer implements AutoCloseable {
           Wire.loops(
               "balsa-remote-server",
               Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
-      Access access = new Access(authorizer);
+      Access access = new Access(authorizer, sessionSharePercent, bindsSessions);
       InFlight inFlight = new InFlight(maxRequests);
       server
           .bossEventLoopGroup(loops)

@@ -106,10 +106,13 @@ final class Reports {
                 node.isRestoring() ? "waiting for a peer's state" : "",
                 node.oddMembers().contains(self) ? "state differs from the majority" : "",
                 node.undecidedMembers().contains(self) ? "state differs from a peer's" : "",
+                SessionTables.isFull(node) ? "session table full" : "",
                 status.foundingConflict())
             .filter(problem -> !problem.isEmpty())
             .toList();
-    return GroupReport.newBuilder()
+    GroupReport.Builder report = GroupReport.newBuilder();
+    SessionTables.report(node).ifPresent(report::setSessionTable);
+    return report
         .setId(node.group())
         .setState(node.state().name())
         .setLeader(status.leader())

@@ -52,6 +52,9 @@ final class ServerConnection extends Http2FrameListenerDecorator {
   /** The size of an answer that did not fit, within the last second. For any thread. */
   volatile int droppedAnswerBytes;
 
+  /** Known from the first call on. HTTP/2 forbids a renegotiation that could change it. */
+  @Nullable Caller caller;
+
   private final MemoryBudget budget;
   private final GrpcHttp2ConnectionHandler grpc;
   private final Map<Integer, MeteredCall<?, ?>> calls = new HashMap<>();

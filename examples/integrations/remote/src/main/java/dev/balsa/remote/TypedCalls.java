@@ -56,6 +56,9 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     /** Refuses a query whose answer is unlikely to fit. */
     void checkSpace();
 
+    /** The client that proposes for the request's caller. */
+    <X, Y> TypedClient<X, Y> forCaller(RaftNode<?> node, TypedClient<X, Y> client);
+
     void put(byte[] encoded);
 
     void fail(String problem);
@@ -73,12 +76,9 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     // A client with older records could not decode the later components.
     int version = Math.max(1, request.getComponentVersion());
     RaftNode<Applied<R>> node = replica.node();
-    // The remote client retries, because it can choose another host.
-    TypedClient<C, R> client =
-        TypedClient.of(protocol.commands(), node).withRetryTime(Duration.ZERO);
     return switch (request.getOperationCase()) {
       case COMMAND ->
-          propose(client, request)
+          propose(client(node, output), request)
               .thenApply(
                   applied -> {
                     encode(protocol.results(), applied.value(), version, output);
@@ -90,14 +90,24 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
       case OPEN_SESSION -> {
         requireSameRecords(protocol.commands(), request.getCommandRecords());
         requireSameRecords(protocol.results(), request.getResultRecords());
-        yield client.openSession().thenApply(session -> () -> from(node).setSession(session.id()));
+        yield client(node, output)
+            .openSession()
+            .thenApply(session -> () -> from(node).setSession(session.id()));
       }
       case CLOSE_SESSION ->
-          client.closeSession(request.getCloseSession()).thenApply(none -> () -> from(node));
+          client(node, output)
+              .closeSession(request.getCloseSession())
+              .thenApply(none -> () -> from(node));
       case OPERATION_NOT_SET ->
           throw new RemoteRefusedException(
               "INVALID", "set one of command, query, open_session and close_session");
     };
+  }
+
+  private TypedClient<C, R> client(RaftNode<Applied<R>> node, Output output) {
+    // The remote client retries, because it can choose another host.
+    return output.forCaller(
+        node, TypedClient.of(protocol.commands(), node).withRetryTime(Duration.ZERO));
   }
 
   private CompletableFuture<Applied<R>> propose(TypedClient<C, R> client, Request request) {

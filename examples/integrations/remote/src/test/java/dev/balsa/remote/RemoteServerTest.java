@@ -82,7 +82,9 @@ class RemoteServerTest extends RemoteFixture {
       assertThatThrownBy(() -> data.call(add(1).build()))
           .isInstanceOf(StatusRuntimeException.class);
     }
-    for (String subject : List.of("CN=alice", "O=x\\,CN=ops", "CN=ops,CN=alice")) {
+    for (String subject :
+        List.of(
+            "CN=alice", "O=x\\,CN=ops", "CN=ops,CN=alice", "CN=ops+CN=zed", "CN=ops,C=xx+CN=zed")) {
       var admin =
           AdminGrpc.newBlockingStub(channel(server, credentials(clients.issue(subject), trust)));
       assertOnWire(

@@ -125,8 +125,11 @@ public final class BalsaAutoConfiguration {
 
     @Bean
     <C, R> RemoteLifecycle balsaGroupServer(
-        RemoteFactory remote, GroupService<C, R> service, RaftNode<Applied<R>> balsaNode) {
-      return new RemoteLifecycle(remote, () -> service.server.apply(balsaNode));
+        RemoteFactory remote,
+        BalsaMetrics balsaMetrics,
+        GroupService<C, R> service,
+        RaftNode<Applied<R>> balsaNode) {
+      return new RemoteLifecycle(remote, balsaMetrics, () -> service.server.apply(balsaNode));
     }
 
     @Bean
@@ -152,10 +155,11 @@ public final class BalsaAutoConfiguration {
     @Bean
     <C, R, M extends TypedMachine<C, R>> RemoteLifecycle balsaShardsServer(
         RemoteFactory remote,
+        BalsaMetrics balsaMetrics,
         RaftHost host,
         ShardedService<C, R, M> service,
         Shards<C, R, M> shards) {
-      return new RemoteLifecycle(remote, () -> service.server.apply(host, shards));
+      return new RemoteLifecycle(remote, balsaMetrics, () -> service.server.apply(host, shards));
     }
 
     @Bean

@@ -101,6 +101,11 @@ record BalsaProperties(
    * @param maxMessageBytes Largest request or reply.
    * @param maxConnections Most client connections.
    * @param maxRequests Most requests in flight.
+   * @param memoryBytes Memory for all clients' requests and responses; by default a quarter of the
+   *     maximum heap.
+   * @param sessionSharePercent Part of a group's session table that one caller may take; 100, or 50
+   *     with the preset or bound sessions.
+   * @param bindSessions Whether only the certificate subject that opened a session may use it.
    */
   record Remote(
       @Nullable String bind,
@@ -111,7 +116,10 @@ record BalsaProperties(
       @DefaultValue("false") boolean allowAnyAdmin,
       @DefaultValue("4MB") DataSize maxMessageBytes,
       @DefaultValue("1024") int maxConnections,
-      @DefaultValue("8192") int maxRequests) {
+      @DefaultValue("8192") int maxRequests,
+      @Nullable DataSize memoryBytes,
+      @Nullable Integer sessionSharePercent,
+      @DefaultValue("false") boolean bindSessions) {
     Remote {
       bind = PropertySyntax.unquoted(bind);
       advertise = PropertySyntax.unquoted(advertise);
@@ -120,6 +128,15 @@ record BalsaProperties(
     }
 
     RemoteServer.Builder limit(RemoteServer.Builder server) {
+      if (memoryBytes != null) {
+        server.memoryBytes(memoryBytes.toBytes());
+      }
+      if (sessionSharePercent != null) {
+        server.sessionSharePercent(sessionSharePercent);
+      }
+      if (bindSessions) {
+        server.bindSessions();
+      }
       return server
           .maxMessageBytes(intBytes("maxMessageBytes", maxMessageBytes))
           .maxConnections(maxConnections)

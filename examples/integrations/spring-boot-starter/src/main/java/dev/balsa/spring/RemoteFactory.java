@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.util.unit.DataSize;
 
 /** Checks the properties of the remote port, and opens it. */
 @NullMarked
@@ -83,6 +84,23 @@ final class RemoteFactory {
     checkLimit("max-message-bytes", remote.maxMessageBytes().toBytes(), 32 << 20);
     checkLimit("max-connections", remote.maxConnections(), Integer.MAX_VALUE);
     checkLimit("max-requests", remote.maxRequests(), Integer.MAX_VALUE);
+    Integer share = remote.sessionSharePercent();
+    if (share != null) {
+      checkLimit("session-share-percent", share, 100);
+    }
+    // A customizer may still lower maxMessageBytes, or set TLS.
+    if (customizers.isEmpty()) {
+      DataSize memory = remote.memoryBytes();
+      long minimum = 8 * (remote.maxMessageBytes().toBytes() + (1 << 20));
+      require(
+          memory == null || memory.toBytes() >= minimum,
+          "balsa.remote.memory-bytes",
+          "must be at least " + minimum + " for this max-message-bytes, but is " + memory);
+      require(
+          tls != null || !remote.bindSessions(),
+          "balsa.remote.bind-sessions",
+          "names certificates, so it needs balsa.remote.ssl-bundle");
+    }
     int colon = bind.lastIndexOf(':');
     require(colon > 0, "balsa.remote.bind", "must be host:port, but is '" + bind + "'");
     // A customizer may still set TLS.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.micrometer.BalsaMetrics;
 import dev.balsa.remote.RemoteServer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -15,9 +16,13 @@ final class RemoteLifecycle implements SmartLifecycle {
 
   private final RemoteFactory factory;
   private final Supplier<RemoteServer.Builder> builder;
+  private final BalsaMetrics metrics;
   private @Nullable RemoteServer server;
+  private Runnable removeMeters = () -> {};
 
-  RemoteLifecycle(RemoteFactory factory, Supplier<RemoteServer.Builder> builder) {
+  RemoteLifecycle(
+      RemoteFactory factory, BalsaMetrics metrics, Supplier<RemoteServer.Builder> builder) {
+    this.metrics = metrics;
     this.factory = factory;
     this.builder = builder;
   }
@@ -25,12 +30,16 @@ final class RemoteLifecycle implements SmartLifecycle {
   @Override
   public synchronized void start() {
     server = factory.start(builder.get());
+    if (server != null) {
+      removeMeters = metrics.include(server::visitMetrics);
+    }
   }
 
   @Override
   public synchronized void stop() {
     if (server != null) {
       server.close();
+      removeMeters.run();
       server = null;
     }
   }

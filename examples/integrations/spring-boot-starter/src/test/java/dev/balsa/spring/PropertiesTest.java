@@ -73,6 +73,14 @@ class PropertiesTest extends Applications {
         "balsa.remote.max-message-bytes: ",
         "balsa.remote.bind=" + address,
         "balsa.remote.max-message-bytes=33MB");
+    Map.of("memory-bytes", "1MB", "session-share-percent", "101", "bind-sessions", "true")
+        .forEach(
+            (name, value) ->
+                assertRefused(
+                    OneGroup.class,
+                    "balsa.remote." + name + ": ",
+                    "balsa.remote.bind=" + address,
+                    "balsa.remote." + name + "=" + value));
     assertRefused(
         OneGroup.class,
         "balsa.remote.plaintext=true",

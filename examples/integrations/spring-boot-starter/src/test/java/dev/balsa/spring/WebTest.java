@@ -96,6 +96,8 @@ class WebTest extends Applications {
             "server.port=" + port,
             "server.tomcat.basedir=" + directory.resolve("tomcat"),
             "balsa.metrics.per-group=true",
+            "balsa.remote.bind=" + FreePorts.address(),
+            "balsa.remote.memory-bytes=64MB",
             "management.endpoint.health.probes.enabled=true",
             "management.endpoint.health.show-details=always",
             "management.endpoints.web.exposure.include=health,metrics");
@@ -109,6 +111,7 @@ class WebTest extends Applications {
     await(() -> get("/actuator/health/balsa").startsWith("200"));
     await(() -> get("/total").equals("200 0"));
     await(() -> get("/actuator/metrics").contains("balsa.group_applied_index"));
+    assertThat(get("/actuator/metrics")).contains("balsa.remote_memory_limit_bytes");
     assertThat(get("/actuator/metrics"))
         .contains("balsa.entries_applied", "balsa.wal_segments", "balsa.transport_");
 

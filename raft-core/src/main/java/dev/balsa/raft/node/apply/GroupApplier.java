@@ -11,6 +11,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;
@@ -371,7 +372,7 @@ public final class GroupApplier<R> {
       }
     } catch (Throwable e) {
       // From the user's codec or toString.
-      LOG.warn("group {}: cannot halt at the failed entry", health.id(), e);
+      LOG.warn("group {}: cannot halt at the failed entry", health.id(), LogText.escape(e));
     }
     health.fail(what, cause);
     return STOPPED;

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.durable.DurableMachine;
@@ -230,7 +231,7 @@ final class Recovery<R> {
       LOG.warn(
           "group {}: the database has failed; this replica serves nothing until it has reopened it",
           health.id(),
-          cause);
+          LogText.escape(cause));
     }
     enter(Phase.ROLLING_BACK);
     long expected = step;

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.MailboxPool;
 import dev.balsa.raft.node.sched.PausableMailbox;
 import dev.balsa.raft.node.sched.Task;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -141,7 +142,12 @@ public final class GroupHealth {
     if (!failure.compareAndSet(null, reason)) {
       return;
     }
-    LOG.error("member {}: group {} stops: {}", context.identity.member(), id, what, cause);
+    LOG.error(
+        "member {}: group {} stops: {}",
+        context.identity.member(),
+        id,
+        what,
+        LogText.escape(cause));
     onFailure.run();
     // A halted group is not counted, but it may be the last one all the same.
     boolean isLast = uncount() || (isUncountedByHalt && context.state.healthyGroups.get() == 0);
@@ -200,7 +206,7 @@ public final class GroupHealth {
         id,
         halt.entry().index(),
         halt.entry().term(),
-        halt.reason().getCause());
+        LogText.escape(Objects.requireNonNullElse(halt.reason().getCause(), halt.reason())));
     tellFailure(halt.reason());
     if (context.options.strict()) {
       return;

@@ -71,7 +71,7 @@ public final class HostState {
     Throwable reason = new IllegalStateException(what + ": " + cause.getMessage(), cause);
     if (failure.compareAndSet(null, reason)) {
       closing = true;
-      LOG.error("member {} stops: {}", self, what, cause);
+      LOG.error("member {} stops: {}", self, what, LogText.escape(cause));
       notifyFatal(reason);
       // Wakes the loops, which check for a failure first.
       loops.post(loop -> {});

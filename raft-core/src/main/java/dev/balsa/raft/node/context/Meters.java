@@ -230,6 +230,15 @@ public final class Meters {
   @Help(unit = "bytes", text = "Bytes of unanswered commands")
   public final Gauge requestBytesPending = new Gauge();
 
+  @Help(unit = "sessions", text = "Open sessions of all typed groups")
+  public final Gauge sessionsOpen = new Gauge();
+
+  @Help(unit = "bytes", text = "Sessions, idempotency keys and stored results of all typed groups")
+  public final Gauge sessionTableBytes = new Gauge();
+
+  @Help(unit = "groups", text = "Groups whose session table is at maxSessions or maxBytes")
+  public final Gauge groupsSessionTableFull = new Gauge();
+
   /** What a {@code MetricVisitor} gets for a field. Without it, both come from the name. */
   @Retention(RetentionPolicy.RUNTIME)
   @Target(ElementType.FIELD)

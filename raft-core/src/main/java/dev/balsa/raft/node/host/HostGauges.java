@@ -9,8 +9,11 @@ import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.NullMarked;
 
 /** Connects a host's gauges to what they measure. They cost nothing until they are read. */
@@ -61,6 +64,21 @@ final class HostGauges {
                 .orElse(0L));
     meters.requestsPending.readFrom(context.gate::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
+    meters.sessionsOpen.readFrom(typed(groups, MachineControl::openSessions));
+    meters.sessionTableBytes.readFrom(typed(groups, MachineControl::sessionBytes));
+    meters.groupsSessionTableFull.readFrom(
+        typed(groups, control -> control.isSessionTableFull() ? 1 : 0));
+  }
+
+  private static LongSupplier typed(
+      GroupTable<GroupLoop<?>> groups, ToLongFunction<MachineControl> value) {
+    return () ->
+        groups.all().stream()
+            .filter(group -> !group.isOut())
+            .map(GroupLoop::machineControl)
+            .filter(Objects::nonNull)
+            .mapToLong(value)
+            .sum();
   }
 
   private static long stopped(HostContext context, GroupTable<?> groups) {

@@ -278,6 +278,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   }
 
   /** Null unless the state machine is typed. */
+  public MachineControl machineControl() {
+    return polls == null ? null : polls.control();
+  }
+
+  /** Null unless the state machine is typed. */
   public StateChecks checks() {
     return checks;
   }
