@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -30,7 +31,7 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> Safe for any thread but the host's own, because the calls block.
  */
 @NullMarked
-final class Ledger implements AutoCloseable {
+class Ledger implements AutoCloseable {
   static final long MAX_ID = 9_999;
 
   /** Each live shard holds a database open on its members. */
@@ -44,9 +45,13 @@ final class Ledger implements AutoCloseable {
   private final Duration interestEvery;
   private final Map<Long, Shard> running = new ConcurrentHashMap<>();
   private final Set<Long> creating = ConcurrentHashMap.newKeySet();
-  private final Migration migration;
 
-  Ledger(RaftHostBuilder builder, Set<Long> founders, String httpAddress, Duration interestEvery)
+  Ledger(
+      RaftHostBuilder builder,
+      Set<Long> founders,
+      String httpAddress,
+      Duration interestEvery,
+      LongFunction<Accounts> machines)
       throws IOException {
     this.founders = founders;
     this.interestEvery = interestEvery;
@@ -62,25 +67,18 @@ final class Ledger implements AutoCloseable {
         };
     host = builder.listener(jobs).start();
     try {
-      migration = new Migration(host, founders, this::onStart);
       shards =
-          Shards.on(host, Command.CODEC, this::newMachine)
+          Shards.on(host, Command.CODEC, machines)
               .clientAddress(httpAddress)
               .onStart(this::onStart)
               .start();
-      migration.start(shards);
     } catch (IOException | RuntimeException e) {
       host.close();
       throw e;
     }
   }
 
-  private Accounts newMachine(long id) {
-    var unused = migration.release(id);
-    return new Accounts();
-  }
-
-  private void onStart(Replica<Result, Accounts> replica) {
+  final void onStart(Replica<Result, Accounts> replica) {
     RaftNode<Applied<Result>> node = replica.node();
     Shard shard = new Shard(node, replica.machine(), RETRY_TIME, interestEvery);
     running.put(node.group(), shard);
@@ -91,11 +89,8 @@ final class Ledger implements AutoCloseable {
 
   /** Creates a shard on the founders, unless it exists. */
   void create(long id) {
-    migration.awaitImport();
     Optional<ShardInfo> known = Calls.find(shards, id);
     if (known.isEmpty()) {
-      migration.requireNotDeleted(id);
-      migration.requireUpgraded();
       reserve(id);
     } else if (live(known.get()).phase() != Phase.CREATING) {
       return; // it may have left the founders
@@ -119,47 +114,28 @@ final class Ledger implements AutoCloseable {
   }
 
   void delete(long id) {
-    boolean isOld = migration.delete(id);
-    try {
-      if (Calls.find(shards, id).isPresent()) {
-        Calls.await(shards.delete(id));
-      } else if (!isOld && !migration.hasTombstone(id)) {
-        throw HttpError.unknownShard(id);
-      }
-    } catch (CompletionException e) {
-      // Once the old catalog has deleted the shard, the import finishes the work.
-      if (!isOld) {
-        throw e;
-      }
+    if (Calls.find(shards, id).isEmpty()) {
+      throw HttpError.unknownShard(id);
     }
+    Calls.await(shards.delete(id));
   }
 
   ShardInfo move(long id, long from, long to) {
     placement(id);
-    migration.requireUpgraded();
     return Calls.await(shards.move(id, from, to));
   }
 
   void addMember(long id, String address) {
-    migration.awaitImport(); // the new member will know only the new catalog
-    migration.requireUpgraded();
     Calls.await(shards.addHost(id, address).thenApply(done -> id));
   }
 
   List<Long> liveShards() {
-    migration.awaitImport();
-    return shards.list().join().stream().map(ShardInfo::id).filter(id -> id <= MAX_ID).toList();
+    return shards.list().join().stream().map(ShardInfo::id).toList();
   }
 
   /** Linearizable. Fails with 404 or 410 unless the shard is live. */
   ShardInfo placement(long id) {
-    Optional<ShardInfo> known = Calls.find(shards, id);
-    if (known.isEmpty()) {
-      migration.awaitImport();
-      migration.requireNotDeleted(id);
-      known = Calls.find(shards, id);
-    }
-    return live(known.orElseThrow(() -> HttpError.unknownShard(id)));
+    return live(Calls.find(shards, id).orElseThrow(() -> HttpError.unknownShard(id)));
   }
 
   private static ShardInfo live(ShardInfo shard) {
@@ -171,16 +147,18 @@ final class Ledger implements AutoCloseable {
 
   /** This member's replica. Fails with {@code NOT_HERE} if other members serve the shard. */
   Shard shard(long id, boolean mayBeStale) {
-    if (!migration.serves(id, mayBeStale)) {
-      // This member's catalog may lag, and not show a deletion that is confirmed.
-      boolean isPlacedHere = false;
-      if (!mayBeStale || !running.containsKey(id)) {
-        ShardInfo placement = placement(id);
-        isPlacedHere =
-            placement.phase() == Phase.READY && placement.replicas().contains(host.self().id());
-      }
-      awaitReplica(id, isPlacedHere);
+    // This member's catalog may lag, and not show a deletion that is confirmed.
+    boolean isPlacedHere = false;
+    if (!mayBeStale || !running.containsKey(id)) {
+      ShardInfo placement = placement(id);
+      isPlacedHere =
+          placement.phase() == Phase.READY && placement.replicas().contains(host.self().id());
     }
+    awaitReplica(id, isPlacedHere);
+    return runningShard(id);
+  }
+
+  final Shard runningShard(long id) {
     Shard shard = running.get(id);
     if (shard == null) {
       throw new HttpError(
@@ -209,7 +187,6 @@ final class Ledger implements AutoCloseable {
 
   @Override
   public void close() {
-    migration.close();
     host.close();
   }
 }

@@ -134,7 +134,7 @@ public final class LedgerMember implements Callable<Integer> {
       builder.join(founders.values().toArray(String[]::new));
     }
     try (Ledger ledger =
-        new Ledger(
+        MigratingLedger.start(
             builder, founders.keySet(), "localhost:" + http, Duration.ofMillis(interestMillis))) {
       Runtime.getRuntime().addShutdownHook(new Thread(ledger::close));
       PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

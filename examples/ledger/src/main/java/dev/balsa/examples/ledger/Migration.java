@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Imports the {@link OldCatalog} into {@link Shards}. A new service needs nothing like it.
+ * Imports the {@link OldCatalog} into {@link Shards}, for {@link MigratingLedger}.
  *
  * <p>It stores no progress: each start compares the two catalogs, and every step can be repeated.
  * The old catalog keeps running, for members that are not upgraded yet and for a rollback.
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * is for the host's threads; the other calls block.
  */
 @NullMarked
-@SuppressWarnings("NullAway.Init") // start sets the shards
+@SuppressWarnings("NullAway.Init") // start sets the fields
 final class Migration implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Migration.class);
   private static final long PAUSE_MILLIS = 100;
@@ -49,9 +49,7 @@ final class Migration implements AutoCloseable {
    */
   private static final long TOMBSTONES = 20_000;
 
-  private final RaftHost host;
   private final Set<Long> founders;
-  private final Consumer<Replica<Result, Accounts>> onStart;
   private final OldCatalog catalog = new OldCatalog(this::onStatus);
   private final Thread thread = new Thread(this::run, "ledger-migration");
 
@@ -63,18 +61,21 @@ final class Migration implements AutoCloseable {
 
   private final Set<Long> released = new HashSet<>();
   private final Map<Long, CompletableFuture<ShardInfo>> adoptions = new HashMap<>();
+  private RaftHost host;
   private Shards<?, ?, ?> shards;
+  private Consumer<Replica<Result, Accounts>> onStart;
   private boolean startsGroups;
   private volatile @Nullable RaftNode<Applied<Status>> node;
 
-  Migration(RaftHost host, Set<Long> founders, Consumer<Replica<Result, Accounts>> onStart) {
-    this.host = host;
+  Migration(Set<Long> founders) {
     this.founders = founders;
-    this.onStart = onStart;
   }
 
-  void start(Shards<?, ?, ?> target) throws IOException {
-    shards = target;
+  /** Only {@link #release} may be called before this. */
+  void start(Ledger ledger) throws IOException {
+    host = ledger.host;
+    shards = ledger.shards;
+    onStart = ledger::onStart;
     if (host.storedGroups().contains(OldCatalog.GROUP)) {
       // The import waits for all members, and until then the shards need this one's vote.
       startsGroups = !founders.stream().allMatch(this::isUpgraded);

@@ -36,7 +36,7 @@ final class TestMember implements AutoCloseable {
     NettyTransport transport = transport(id, members);
     server = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
     ledger =
-        new Ledger(
+        MigratingLedger.start(
             host(id, members, root).transport(transport),
             members.addresses().keySet(),
             "127.0.0.1:" + server.getAddress().getPort(),
