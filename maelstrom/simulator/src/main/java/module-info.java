@@ -12,6 +12,7 @@ module dev.balsa.raft.simulator {
   requires static org.jspecify;
 
   exports dev.balsa.raft.simulator;
+  exports dev.balsa.raft.simulator.kit;
 
   opens dev.balsa.raft.simulator.tool to
       info.picocli;

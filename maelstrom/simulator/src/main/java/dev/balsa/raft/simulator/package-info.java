@@ -8,7 +8,7 @@
  * The same seed gives the same run, event for event, which {@link
  * dev.balsa.raft.simulator.SeedResult#traceHash} shows.
  *
- * <p>This package is the whole API. Behind it:
+ * <p>This package and {@link dev.balsa.raft.simulator.kit} are the whole API. Behind it:
  *
  * <pre>{@code
  * nemesis -> { mistake, sharded, story } -> fault -> cluster -> host

@@ -29,6 +29,7 @@ class LayersTest {
   private static final List<String> LAYERS =
       Stream.of(
               ".tool",
+              ".kit",
               "",
               ".nemesis",
               ".mistake",

@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.kit;
+
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.service.TemporaryDirectory;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.raft.wal.sim.SimulatedFileSystem;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one typed state machine in a unit test, without threads or ports.
+ *
+ * <pre>{@code
+ * try (var leases = TestMachine.start(Command.CODEC, Leases::new)) {
+ *   leases.apply(new Acquire("printer", Duration.ofMinutes(5)));
+ *   leases.restart();
+ *   leases.advance(Duration.ofMinutes(5));
+ *   assertTrue(leases.read(Leases::isEmpty));
+ * }
+ * }</pre>
+ *
+ * <p>The machine is the sole member of a real host with the preset, so codecs, sessions, rejections
+ * and versions work as in production. The log is in memory. A durable machine gets a temporary
+ * directory, which {@link #close} deletes. The clock starts at 2030-01-01T00:00:00Z, and only
+ * {@link #advance} moves it.
+ *
+ * <p><b>Threads.</b> Only the thread that has started it. The host runs on that thread, during the
+ * calls of this class.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <M> the state machine
+ */
+@NullMarked
+public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements AutoCloseable {
+  private static final Duration MAX_ELAPSED = Duration.ofDays(100 * 365);
+
+  private final Codec<C> commands;
+  private final NodeOptions options;
+  private final ManualHost.Clock clock = new ManualHost.Clock();
+  private final TemporaryDirectory directory = new TemporaryDirectory();
+  private final WalConfig log =
+      WalConfig.of(Path.of("log"), new SimulatedFileSystem()).withSegmentBytes(1 << 20);
+  private final NewMachines newMachines = new NewMachines();
+  private Supplier<? extends M> machines;
+  private @Nullable Run<R, M> run;
+  private @Nullable Throwable failure;
+  private boolean isClosed;
+
+  private record Run<R, M>(ManualHost runner, RaftNode<Applied<R>> node, M machine) {}
+
+  private TestMachine(Codec<C> commands, Supplier<? extends M> machines, NodeOptions options) {
+    this.commands = commands;
+    this.machines = machines;
+    this.options = options;
+  }
+
+  /**
+   * Starts a machine with an empty state.
+   *
+   * @param machines returns a new machine, now and for each restart
+   */
+  public static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
+      Codec<C> commands, Supplier<M> machines) {
+    return start(commands, machines, options -> {});
+  }
+
+  /**
+   * As {@link #start(Codec, Supplier)}, with changes to the preset, such as {@code
+   * maxCommandBytes}. Ticks, timeouts, threads, the scrub and periodic state checks cannot be
+   * changed.
+   */
+  public static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
+      Codec<C> commands, Supplier<M> machines, Consumer<NodeOptions.Builder> changes) {
+    NodeOptions.Builder options = NodeOptions.builder().preset();
+    changes.accept(options);
+    // A sole member needs ticks only to start, and short ones would slow down a long advance.
+    options
+        .tick(Duration.ofHours(1))
+        .requestTimeout(Duration.ofHours(2))
+        .loops(1)
+        .applyThreads(1)
+        .scrubBytesPerSecond(0)
+        .stateCheckInterval(Duration.ZERO);
+    TestMachine<C, R, M> test = new TestMachine<>(commands, machines, options.build());
+    try {
+      test.restart();
+      return test;
+    } catch (RuntimeException | Error e) {
+      test.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Applies a command, and returns its result.
+   *
+   * @throws RejectedException if the command was rejected
+   * @throws IllegalStateException if the machine threw anything else, which is then among the
+   *     causes
+   */
+  public R apply(C command) {
+    return await(client().propose(command)).value();
+  }
+
+  /** As {@link #apply}, with an {@linkplain TypedClient#proposeOnce idempotency key}. */
+  public Applied<R> applyOnce(String key, C command) {
+    return await(client().withRetryTime(Duration.ZERO).proposeOnce(key, command));
+  }
+
+  /** Runs a query as {@link RaftNode#read} does, and throws what it throws. */
+  public <T extends @Nullable Object> T read(Function<? super M, T> query) {
+    M machine = running().machine();
+    return await(node().read(() -> query.apply(machine)));
+  }
+
+  /** The time that the next command gets. */
+  public Instant now() {
+    return Instant.ofEpochMilli(clock.epochMillis());
+  }
+
+  /**
+   * Lets time pass. Deadlines and {@link RaftNode#after} timers fire in order, each at its own
+   * time, and idempotency keys expire.
+   *
+   * @param time at least 0, and at most 100 years over all calls
+   * @throws IllegalStateException if the machine threw meanwhile
+   */
+  public void advance(Duration time) {
+    Duration left = MAX_ELAPSED.minusNanos(clock.nanos);
+    if (time.isNegative() || time.compareTo(left) > 0) {
+      throw new IllegalArgumentException(
+          "the time must be 0 to %s days, but is %s".formatted(left.toDays(), time));
+    }
+    long end = clock.nanos + time.toNanos();
+    ManualHost runner = running().runner();
+    runner.settle();
+    long deadline = fireDeadlines();
+    while (clock.nanos < end) {
+      runner.step(deadline > clock.nanos ? Math.min(deadline, end) : end);
+      deadline = fireDeadlines();
+    }
+  }
+
+  /**
+   * Logs the time if a deadline is due, which the leader would do only at its next tick. Returns
+   * the clock's reading at the next deadline; one that {@code onTime} does not remove is in the
+   * past.
+   */
+  private long fireDeadlines() {
+    requireNoFailure();
+    MachineControl control = running().machine().machineControl().orElseThrow();
+    long fired = Long.MIN_VALUE;
+    while (control.deadlineMillis() <= clock.epochMillis() && control.deadlineMillis() > fired) {
+      fired = control.deadlineMillis();
+      // This entry adds no time. As before any proposal, the leader first logs its own clock.
+      await(node().propose(control.exactTimeEntry(0, 0)));
+    }
+    return clock.nanosAt(control.deadlineMillis());
+  }
+
+  /**
+   * Takes a snapshot, or flushes a durable machine. The next {@link #restart} begins from there, so
+   * it tests {@code state} and {@code restoreState}.
+   */
+  public void snapshot() {
+    await(node().takeSnapshot());
+  }
+
+  /**
+   * Closes the machine and starts a new one, from the last snapshot or its database, and the log
+   * after that. No time passes.
+   */
+  public void restart() {
+    if (isClosed) {
+      throw new IllegalStateException("this TestMachine is closed; start another");
+    }
+    stop();
+    failure = null;
+    try {
+      run = open();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    ManualHost runner = running().runner();
+    runner.runUntil(() -> failure != null || isReady(), runner::tick);
+    requireNoFailure();
+  }
+
+  private boolean isReady() {
+    return node().readyTerm() != 0
+        && node().status().membership().featureLevel() == RaftHost.supportedFeatureLevel();
+  }
+
+  /** As {@link #restart()}, with other code from now on, as in an upgrade or a rollback. */
+  public void restart(Supplier<? extends M> otherMachines) {
+    machines = otherMachines;
+    restart();
+  }
+
+  /** The node, until the next restart. Wait for its futures with {@link #await}. */
+  public RaftNode<Applied<R>> node() {
+    return running().node();
+  }
+
+  /** A client of the current {@link #node}. Wait for its futures with {@link #await}. */
+  public TypedClient<C, R> client() {
+    return TypedClient.of(commands, node());
+  }
+
+  /**
+   * Runs the host until the future is complete, and returns its result or throws its failure. The
+   * clock stands still meanwhile.
+   *
+   * @throws IllegalStateException if the machine has thrown, or after 60 s of real time
+   */
+  public <T extends @Nullable Object> T await(CompletableFuture<T> future) {
+    // A local read gives the group an iteration, for work that would wait for the next tick.
+    running()
+        .runner()
+        .runUntil(
+            () -> failure != null || future.isDone(),
+            () -> {
+              var unused = node().readLocally(() -> true);
+            });
+    requireNoFailure();
+    try {
+      return future.join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error; // such as an assertion in a query
+      }
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  /** Closes the machine and deletes its files. Safe to repeat. */
+  @Override
+  public void close() {
+    isClosed = true;
+    try (directory) {
+      stop();
+    }
+  }
+
+  private Run<R, M> open() throws IOException {
+    M machine = newMachines.take(machines);
+    NodeListener listener =
+        new NodeListener() {
+          @Override
+          public void onGroupFailed(long group, Throwable cause) {
+            failure = cause;
+          }
+
+          @Override
+          public void onFatal(Throwable cause) {
+            onGroupFailed(1, cause);
+          }
+        };
+    ManualHost runner =
+        new ManualHost(
+            RaftHost.manualBuilder(clock)
+                .storage(Wal.openOrFormat(log, 1, 1, new Random(1)))
+                .machineDirectory(directory.path())
+                .options(options)
+                .listener(listener),
+            clock);
+    try {
+      RaftNode<Applied<R>> node = runner.host.group(1, machine, Members.of("1=test:1"));
+      runner.host.start();
+      return new Run<>(runner, node, machine);
+    } catch (IOException | RuntimeException | Error e) {
+      stop(runner);
+      throw e;
+    }
+  }
+
+  private void stop() {
+    Run<R, M> stopping = run;
+    run = null;
+    if (stopping != null) {
+      stop(stopping.runner());
+    }
+  }
+
+  private static void stop(ManualHost runner) {
+    runner.host.shutdown();
+    runner.runUntil(runner.host.terminated()::isDone, runner::tick);
+  }
+
+  private Run<R, M> running() {
+    if (run == null) {
+      throw new IllegalStateException(
+          isClosed
+              ? "this TestMachine is closed; start another"
+              : "the last restart failed; restart with a machine that can open the state");
+    }
+    return run;
+  }
+
+  private void requireNoFailure() {
+    if (failure != null) {
+      throw new IllegalStateException(
+          "the state machine has failed, which would halt every member: " + failure, failure);
+    }
+  }
+}
