@@ -48,7 +48,7 @@ class PropertiesTest extends Applications {
         "balsa.data-dir=\"data\"|starts with a quote",
         "balsa.members=|balsa.members: set either",
         "balsa.members=127.0.0.1:1|balsa.members: not a member",
-        "balsa.members=1=127.0.0.1:0|balsa.members:",
+        "balsa.members=1=127.0.0.1:0,2=127.0.0.1:7|balsa.members:",
         "balsa.node.request-timeout=5|balsa.node.request-timeout: requestTimeout must be at least",
         "balsa.node.state-check-interval=-1s|balsa.node.state-check-interval:",
         "balsa.node.heartbeat-ticks=6|balsa.node.election-ticks:",
@@ -58,7 +58,7 @@ class PropertiesTest extends Applications {
         "balsa.peer.event-loop-threads=0|balsa.peer.event-loop-threads:",
         "balsa.peer.bind=0.0.0.0:0|balsa.peer.plaintext=true",
         "balsa.peer.ssl-bundle=missing|balsa.peer.ssl-bundle:",
-        "balsa.remote.bind=127.0.0.1:0|balsa.remote.bind: clients cannot connect",
+        "balsa.remote.bind=0.0.0.0:0|balsa.remote.bind: clients cannot connect",
         "balsa.remote.admins=alice|balsa.remote.admins:"
       })
   void aWrongPropertyStopsTheStartAndIsNamed(String property, String message) {
