@@ -144,6 +144,46 @@ balsa_is_overridden() {
   esac
 }
 
+# balsa_count_cpus ROOT: sets BALSA_CPUS to the number of CPUs that a JVM started from here may use: the user's
+# -XX:ActiveProcessorCount, or else the least of the affinity mask and the cgroups' quotas. ROOT is empty except in tests.
+balsa_count_cpus() {
+  local chosen='.*-XX:ActiveProcessorCount=([1-9][0-9]{0,5})' controllers path top quota period
+  if [[ $BALSA_CHOSEN =~ $chosen ]]; then
+    BALSA_CPUS=${BASH_REMATCH[1]}
+    return 0
+  fi
+  # The JVM ignores these variables, which nproc obeys. macOS has no nproc.
+  BALSA_CPUS=$({ OMP_NUM_THREADS='' OMP_THREAD_LIMIT='' nproc || getconf _NPROCESSORS_ONLN; } 2>/dev/null) || BALSA_CPUS=1
+  [ -r "$1/proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers path; do
+    case ,$controllers, in ,,) top=$1/sys/fs/cgroup ;; *,cpu,*) top=$1/sys/fs/cgroup/cpu ;; *) continue ;; esac
+    # A quota may be on any ancestor, and a container may see its own cgroup as the top.
+    while :; do
+      quota='' period=''
+      { read -r quota period <"$top$path/cpu.max" ||
+        { read -r quota <"$top$path/cpu.cfs_quota_us" && read -r period <"$top$path/cpu.cfs_period_us"; }; } 2>/dev/null || true
+      if [[ $quota/$period =~ ^[1-9][0-9]*/[1-9][0-9]*$ ]] && [ "$quota" -lt $((BALSA_CPUS * period)) ]; then
+        BALSA_CPUS=$(((quota + period - 1) / period))
+      fi
+      case $path in */*) path=${path%/*} ;; *) break ;; esac
+    done
+  done <"$1/proc/self/cgroup"
+}
+
+# balsa_choose_compiler quick|optimizing: sets BALSA_COMPILER to a server's JIT options. On one or two CPUs the optimizing compiler takes
+# half of the machine for a minute or more. There it inlines less or, with `quick`, is left out unless the user tunes a compiler.
+# shellcheck disable=SC2034 # for the caller
+balsa_choose_compiler() {
+  BALSA_COMPILER=()
+  balsa_count_cpus ''
+  [ "$BALSA_CPUS" -le 2 ] || return 0
+  if [ "$1" = quick ] && ! balsa_user_chose '-Xcomp|-XX:[+-]?[[:alnum:]]*(Tier|Inline|CompilationMode|JVMCI|Graal)'; then
+    BALSA_COMPILER=(-XX:TieredStopAtLevel=1)
+  else
+    BALSA_COMPILER=(-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4)
+  fi
+}
+
 # balsa_exec DEFAULT... -- ARGUMENT...: becomes a JVM with the user's options, and the DEFAULT options that those leave open.
 balsa_exec() {
   local line=("$BALSA_JAVA")

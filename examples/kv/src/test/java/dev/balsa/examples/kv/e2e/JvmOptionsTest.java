@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** The options that the scripts give to the JVM. Here {@code java} prints its arguments. */
 class JvmOptionsTest {
   private static final String KV = "examples/kv/bin/balsa-kv";
+  private static final String INLINE_LESS = "-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4";
 
   @TempDir private Path home;
 
@@ -77,6 +79,50 @@ class JvmOptionsTest {
         .anyMatch(word -> word.startsWith(dropped));
     assertThat(run(variable, KV, "run"))
         .noneMatch(word -> word.startsWith(dropped) || word.startsWith("-Xshare"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    KV + ", run, 2, '', -XX:TieredStopAtLevel=1",
+    KV + ", run, 3, '', ''",
+    KV + ", --listen-peer-urls=https://localhost:2380, 1, '', " + INLINE_LESS,
+    KV + ", --config-file, 2, '', " + INLINE_LESS,
+    KV + ", run, 2, -XX:TieredStopAtLevel=4, " + INLINE_LESS,
+    KV + ", run, 2, -XX:-TieredCompilation, " + INLINE_LESS,
+    KV + ", run, 2, -XX:MaxInlineLevel=9, -XX:FreqInlineSize=50",
+    "examples/counter/bin/counter, 1, 2, '', " + INLINE_LESS,
+    "examples/ledger/bin/ledger, member, 2, '', " + INLINE_LESS,
+    "examples/jobs/bin/jobs, host, 2, '', " + INLINE_LESS,
+    "examples/jobs/bin/jobs, host, 16, '', ''"
+  })
+  void serversChooseCompilerOptionsByTheirCpus(
+      String script, String verb, int cpus, String own, String expected) throws IOException {
+    String variable = "JAVA_TOOL_OPTIONS=-XX:ActiveProcessorCount=" + cpus + " " + own;
+    assertThat(
+            run(variable, script, verb).stream()
+                .filter(word -> word.matches("-XX:(TieredStop|FreqInline|MaxInline).*"))
+                .collect(Collectors.joining(" ")))
+        .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0::/, cpu.max, max 100000, 8",
+    "0::/, cpu.max, 150000 100000, 2",
+    "0::/, cpu.max, 1600000 100000, 8",
+    "0::/system.slice/kv.service, system.slice/cpu.max, 50000 100000, 1",
+    "'3:cpu,cpuacct:/docker/a', cpu/cpu.cfs_quota_us, 300000, 3",
+    "'3:cpu,cpuacct:/', cpu/cpu.cfs_quota_us, -1, 8",
+    "3:cpuset:/, cpu/cpu.cfs_quota_us, 100000, 8"
+  })
+  void aQuotaLimitsTheCpus(String cgroup, String name, String quota, String cpus)
+      throws IOException {
+    Files.writeString(file("proc/self/cgroup"), cgroup + "\n");
+    Files.writeString(file("sys/fs/cgroup/cpu/cpu.cfs_period_us"), "100000\n");
+    Files.writeString(file("sys/fs/cgroup/" + name), quota + "\n");
+    String commands =
+        ". examples/kv/bin/lib.sh; nproc() { echo 8; }; balsa_count_cpus .; echo $BALSA_CPUS";
+    assertThat(Shell.in(home, "bash", "-euc", commands).succeeds().out()).isEqualTo(cpus + "\n");
   }
 
   @Test
