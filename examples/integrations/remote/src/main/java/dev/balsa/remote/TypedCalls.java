@@ -111,6 +111,11 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   }
 
   private CompletableFuture<Applied<R>> propose(TypedClient<C, R> client, Request request) {
+    // A keyed command has no session, at whose start the records would be compared.
+    if (!request.getCommandRecords().isEmpty() || !request.getResultRecords().isEmpty()) {
+      requireSameRecords(protocol.commands(), request.getCommandRecords());
+      requireSameRecords(protocol.results(), request.getResultRecords());
+    }
     C command = commands.decode(request.getCommand().toByteArray(), "INVALID_COMMAND");
     // A sequence number without its session must not run without deduplication.
     if (request.getSession() == 0 && request.getSequence() == 0) {

@@ -103,6 +103,10 @@ class RecordVersionsTest extends RemoteFixture {
     assertRefused(
         connect(address, Swapped.class).propose(new Swapped("b", "a")),
         "Swapped(String to, String from)");
+    assertRefused(
+        connect(address, Swapped.class).proposeOnce("key", new Swapped("b", "a")),
+        "Swapped(String to, String from)");
+    assertThat(old.proposeOnce("key", new Old("a", "b")).get().result().to()).isEqualTo("b");
   }
 
   @Test
