@@ -44,6 +44,9 @@ public final class Configurations implements Checker {
   /** Up to where the committed log was looked through for configurations. */
   private long readTo;
 
+  /** Where the founding entry belongs. */
+  private long firstIndex = 1;
+
   Configurations(Verdict verdict, CommittedLog log) {
     this.verdict = verdict;
     this.log = log;
@@ -59,6 +62,14 @@ public final class Configurations implements Checker {
     committed = first;
     readTo = first.founding().index();
     log.beginAfter(readTo);
+  }
+
+  /** A backup has founded the group with this one, and the log begins after this index. */
+  public void beginRestored(Membership first, long index) {
+    committed = first;
+    readTo = index;
+    firstIndex = index + 1;
+    log.beginAfter(index);
   }
 
   /** The latest configuration that anybody has known to be committed. */
@@ -103,8 +114,8 @@ public final class Configurations implements Checker {
   }
 
   /** A new group's first entry only adds the founding id, so no quorum changes. */
-  private static boolean isFounding(Membership previous, Membership next) {
-    return next.id().index() == 1
+  private boolean isFounding(Membership previous, Membership next) {
+    return next.id().index() == firstIndex
         && !next.founding().isNone()
         && next.withLevelPending(false)
             .equals(previous.withFounding(next.founding()).at(next.id()));

@@ -20,6 +20,8 @@ public enum ShardEvent {
   CATALOG_VOTERS,
   RECOVER,
   REINSTATE,
+  BACKUP,
+  RESTORE,
   UPGRADE,
   ROLLBACK,
   EARLY_RAISE,
@@ -27,7 +29,7 @@ public enum ShardEvent {
   OLD_BINARY;
 
   public boolean needsDrill() {
-    return this == RECOVER || this == REINSTATE;
+    return this == RECOVER || this == REINSTATE || this == BACKUP || this == RESTORE;
   }
 
   public boolean needsUpgrade() {

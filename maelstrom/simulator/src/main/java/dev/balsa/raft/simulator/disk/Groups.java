@@ -55,6 +55,9 @@ public final class Groups {
     final Map<Long, Long> logs = new TreeMap<>();
 
     long highestTerm;
+
+    /** Its life in a cluster that was founded on a backup; null before the first leader. */
+    @Nullable Life restored;
   }
 
   private final NodeOptions options;
@@ -66,6 +69,7 @@ public final class Groups {
 
   private boolean mayBeFoundedTwice;
   private boolean allowsRecoveries;
+  private boolean isRestored;
 
   public Groups(NodeOptions options, Violations violations) {
     this.options = options;
@@ -84,6 +88,11 @@ public final class Groups {
   /** From now on the operator may recover groups. A recovery skips terms and indexes. */
   public void allowRecoveries() {
     allowsRecoveries = true;
+  }
+
+  /** From now on the hosts are a new cluster, whose groups begin with a backup's state. */
+  public void onClusterRestored() {
+    isRestored = true;
   }
 
   boolean allowsRecoveries() {
@@ -136,6 +145,16 @@ public final class Groups {
       if (life.foundings.contains(founding)) {
         return life;
       }
+    }
+    if (isRestored && before.founding().isNone() && Founding.generationOf(founding.index()) > 0) {
+      Life restored = group.restored;
+      if (restored == null) {
+        restored = newLife(id);
+        restored.checkers.configurations().beginRestored(before, founding.index() - 1);
+        group.restored = restored;
+      }
+      restored.foundings.add(founding);
+      return restored;
     }
     if (Founding.generationOf(founding.index()) > 0) {
       if (!allowsRecoveries) {

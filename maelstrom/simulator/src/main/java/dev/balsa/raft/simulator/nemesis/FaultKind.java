@@ -277,7 +277,9 @@ public enum FaultKind {
   IDLE_WITH_SLOW_CLOCK(soon(), moment(), shards(Drill.IDLE_WITH_SLOW_CLOCK::begin)),
   LOST_QUORUM(soon(), moment(), shards(Drill.LOST_QUORUM::begin)),
   LOST_MOVE_TARGET(soon(), moment(), shards(Drill.LOST_MOVE_TARGET::begin)),
-  RESTORED_LEFTOVER(soon(), moment(), shards(Drill.RESTORED_LEFTOVER::begin));
+  RESTORED_LEFTOVER(soon(), moment(), shards(Drill.RESTORED_LEFTOVER::begin)),
+  SHARD_FROM_BACKUP(soon(), moment(), shards(Drill.SHARD_FROM_BACKUP::begin)),
+  CLUSTER_FROM_BACKUP(soon(), moment(), shards(Drill.CLUSTER_FROM_BACKUP::begin));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

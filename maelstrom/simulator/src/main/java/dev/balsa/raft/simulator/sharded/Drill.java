@@ -21,7 +21,9 @@ public enum Drill {
   IDLE_WITH_SLOW_CLOCK,
   LOST_QUORUM,
   LOST_MOVE_TARGET,
-  RESTORED_LEFTOVER;
+  RESTORED_LEFTOVER,
+  SHARD_FROM_BACKUP,
+  CLUSTER_FROM_BACKUP;
 
   /** Null if another drill has ended the run. */
   public @Nullable Runnable begin(Deployment<?> world, SeededRandom random) {
@@ -42,8 +44,10 @@ public enum Drill {
         case LOST_QUORUM -> drills.loseQuorum();
         case LOST_MOVE_TARGET -> drills.loseMoveTarget();
         case RESTORED_LEFTOVER -> drills.restoreLeftover();
+        case SHARD_FROM_BACKUP -> drills.loseBackedUpShard();
+        case CLUSTER_FROM_BACKUP -> drills.restoreCluster();
       }
-      new Remedies(world, operator).apply(drills.touched, drills.afterRecovery);
+      new Remedies(world, operator, drills.backups).apply(drills.touched, drills.afterRecovery);
     }
     return Fault.BY_ITSELF;
   }

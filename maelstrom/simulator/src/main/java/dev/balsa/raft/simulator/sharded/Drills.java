@@ -38,6 +38,8 @@ final class Drills {
 
   Runnable afterRecovery = () -> {};
 
+  final Backups backups;
+
   private final Deployment<?> world;
   private final DrillOperator operator;
   private final SeededRandom random;
@@ -46,6 +48,7 @@ final class Drills {
     this.world = world;
     this.operator = operator;
     this.random = random;
+    this.backups = new Backups(world, operator, random);
   }
 
   private void rewriteHistory() {
@@ -279,6 +282,30 @@ final class Drills {
     operator.createAndUse(hosts);
     onLost(hosts.subList(0, 1));
     var unused = hosts.get(0).unmount();
+  }
+
+  /** After a backup, all hosts of a shard get new disks. At most one of them is a founder. */
+  void loseBackedUpShard() {
+    List<Server<?>> hosts = operator.anyHosts(2);
+    if (hosts.stream().allMatch(host -> host.id() <= Deployment.REPLICAS)) {
+      hosts = hosts.subList(0, 1);
+    }
+    operator.createAndUse(hosts);
+    backups.take();
+    onLost(hosts);
+    for (Server<?> host : hosts) {
+      var unused = host.unmount();
+    }
+  }
+
+  /** A backup founds a new cluster of three or more of the hosts. */
+  void restoreCluster() {
+    operator.createAndUse(operator.anyHosts(random.between(1, 3)));
+    backups.take();
+    if (backups.exists()) {
+      backups.restoreCluster(
+          operator.anyHosts(random.between(Deployment.REPLICAS, Deployment.HOSTS)));
+    }
   }
 
   /** A shard is created on a host that has just died for good. That succeeds or is refused. */

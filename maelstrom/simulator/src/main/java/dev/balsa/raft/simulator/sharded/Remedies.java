@@ -29,8 +29,10 @@ final class Remedies {
 
   private final Deployment<?> world;
   private final DrillOperator operator;
+  private final Backups backups;
 
-  Remedies(Deployment<?> world, DrillOperator operator) {
+  Remedies(Deployment<?> world, DrillOperator operator, Backups backups) {
+    this.backups = backups;
     this.world = world;
     this.operator = operator;
   }
@@ -58,7 +60,9 @@ final class Remedies {
         Property.RECOVERABILITY,
         () -> RecoveryChecker.recoverability(operator.list(), withData, operator::serves));
     withData.forEach(shard -> world.checker(shard).requireKept());
-    shards.stream().filter(shard -> !withData.contains(shard)).forEach(this::delete);
+    shards.stream()
+        .filter(shard -> !withData.contains(shard))
+        .forEach(backups.exists() ? this::restore : this::delete);
     afterRecovery.run();
     operator.eventually(Property.INVENTORY, this::inventory);
     makeWhole();
@@ -171,6 +175,18 @@ final class Remedies {
             new OutcomeUnknownException("a running host has not answered"));
   }
 
+  private void restore(long shard) {
+    for (int round = 1; round <= ROUNDS; round++) {
+      Runnable calm = round < ROUNDS ? operator.beginFaults() : () -> {};
+      backups.restoreShard(shard);
+      calm.run();
+    }
+    operator.require(
+        Property.RECOVERABILITY,
+        servesEverywhere(shard),
+        "shard " + shard + " does not serve after its restore: " + world.admin.lastFailure);
+  }
+
   private void delete(long shard) {
     world.operator.live.remove(Long.valueOf(shard));
     world.placements.doomed.add(shard);
@@ -189,7 +205,7 @@ final class Remedies {
       operator.insist(ShardEvent.RESIZE, shard, shards -> shards.resize(shard, hosts));
     }
     for (Server<?> host : world.allMachines()) {
-      if (host.hasStopped()) {
+      if (host.hasStopped() && !backups.hasFoundedCluster) {
         operator.insist(ShardEvent.REMOVE_HOST, host.id(), shards -> shards.removeHost(host.id()));
       }
     }

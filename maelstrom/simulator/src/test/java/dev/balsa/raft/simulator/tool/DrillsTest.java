@@ -36,6 +36,11 @@ class DrillsTest {
     for (int i = 0; i < drills.size(); i++) {
       SeedResult result = run(drills.get(i), i + 1L);
       assertThat(result.marks()).contains("resize");
+      if (drills.get(i).toString().endsWith("-from-backup")) {
+        assertThat(result.marks())
+            .contains("backup", "restore")
+            .doesNotContain(Excuse.HISTORY_REWRITTEN.toString());
+      }
       if (drills.get(i).equals(FaultKind.RESTORED_LEFTOVER)) {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
