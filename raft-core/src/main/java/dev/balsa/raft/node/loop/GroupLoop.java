@@ -77,6 +77,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** How much of each kind a group takes in one turn. */
   private static final int MAX_PER_TURN = 1_024;
 
+  private interface FinishStep {
+    void run(GroupLoop<?> group, Ready now);
+  }
+
+  /**
+   * The steps of {@link #finish}. The JIT compiler does not inline a call with this many targets,
+   * so a rare branch makes it recompile one step instead of all.
+   */
+  private static final FinishStep[] FINISH_STEPS = {
+    GroupLoop::publishStatus, GroupLoop::carryOut, (group, now) -> group.endIteration()
+  };
+
   private final HostContext context;
   private final HostLoop host;
   private final GroupHealth health;
@@ -116,6 +128,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   /** Its index in its loop's list of groups. */
   int position;
+
+  /** Whether this iteration has published the status. */
+  private boolean isStatusDue;
 
   private boolean isActive;
   private volatile boolean isStopped;
@@ -643,11 +658,20 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       clients.tellEndings();
       return;
     }
+    for (FinishStep step : FINISH_STEPS) {
+      step.run(this, now);
+    }
+  }
+
+  private void publishStatus(Ready now) {
     // Before listeners and futures hear of this turn: they may ask for the status at once.
-    boolean isStatusDue = status.maybePublish(now != null);
+    isStatusDue = status.maybePublish(now != null);
     if (isStatusDue) {
       events.logChanges(status.last());
     }
+  }
+
+  private void carryOut(Ready now) {
     if (now != null) {
       work.carryOut(now);
       if (!now.reads().isEmpty()) {
@@ -655,6 +679,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       }
       leaderTerm.onCommitted(status.last(), now.committed());
     }
+  }
+
+  private void endIteration() {
     if (isStatusDue) {
       for (GroupPart part : parts.onStatus) {
         part.onStatus(status.last());

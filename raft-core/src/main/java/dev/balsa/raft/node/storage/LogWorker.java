@@ -17,6 +17,7 @@ import dev.balsa.raft.spi.LogEngine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -100,6 +101,14 @@ public final class LogWorker extends WorkerAgent {
   /** A write was given up; then nothing after it may be written. */
   private boolean hasGivenUp;
 
+  /**
+   * The steps of {@link #work}; one that returns false ends it. The JIT compiler does not inline a
+   * call with this many targets, so a rare branch makes it recompile one step instead of all.
+   */
+  private final BooleanSupplier[] steps = {
+    this::runTimers, this::maybeBegin, this::maybeAdvance, this::maybeFinish
+  };
+
   public LogWorker(HostContext context) {
     super("log", context.writes, context);
     this.context = context;
@@ -169,27 +178,45 @@ public final class LogWorker extends WorkerAgent {
 
   @Override
   public int work() {
+    for (BooleanSupplier step : steps) {
+      if (!step.getAsBoolean()) {
+        return 0;
+      }
+    }
+    return 1;
+  }
+
+  private boolean runTimers() {
     if (!isClosed) {
       directory.maybeCheck();
     }
     if (durableEnd.isPending() && durableEnd.expire(context.clock.nanoTime()) && !isClosed) {
       context.storage.recordDurableEnd();
     }
-    if (submission == null && !begin()) {
-      return 0;
-    }
+    return true;
+  }
+
+  private boolean maybeBegin() {
+    return submission != null || begin();
+  }
+
+  private boolean maybeAdvance() {
     if (waitsForRoom && !mayWait) {
       giveUp();
     } else if (waitsForRoom && context.clock.nanoTime() - lookAgainNanos < 0) {
-      return 0;
+      return false;
     }
     if (submission != null) {
       advance();
     }
+    return true;
+  }
+
+  private boolean maybeFinish() {
     if (submission == null) {
       finish();
     }
-    return 1;
+    return true;
   }
 
   @Override

@@ -52,6 +52,16 @@ public final class WriteProgress {
 
   private NoRoomException noRoom;
 
+  private interface Step {
+    void plan() throws IOException;
+  }
+
+  /**
+   * The steps of {@link #plan}. The JIT compiler does not inline a call with this many targets, so
+   * a rare branch, such as a new segment, makes it recompile one step instead of all.
+   */
+  private final Step[] steps = {this::planWrites, this::planFlush, this::planRemoval};
+
   public WriteProgress(
       WalConfig config,
       Groups groups,
@@ -167,6 +177,12 @@ public final class WriteProgress {
 
   /** Goes on with planning until there is something to do to the disk. */
   private void plan() throws IOException {
+    for (int i = 0; i < steps.length && io.isEmpty(); i++) {
+      steps[i].plan();
+    }
+  }
+
+  private void planWrites() throws IOException {
     synchronized (groups) {
       while (io.isEmpty() && planned < writes.size()) {
         GroupWrite write = writes.get(planned++);
@@ -177,7 +193,10 @@ public final class WriteProgress {
         records.add(write.group(), group, write.persist(), syncs);
       }
     }
-    if (io.isEmpty() && !flushed) {
+  }
+
+  private void planFlush() throws IOException {
+    if (!flushed) {
       flushed = true;
       writes = List.of();
       planned = 0;
@@ -188,7 +207,10 @@ public final class WriteProgress {
         copies.maybePlan(false);
       }
     }
-    if (io.isEmpty() && syncs) {
+  }
+
+  private void planRemoval() throws IOException {
+    if (syncs) {
       // Only now: what makes a segment needless is durable.
       mover.onDurable();
       segments.planRemoval(usage, io, spares, config);
