@@ -51,6 +51,12 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <version>${micrometer.version}</version>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
       <!-- Only the demo runs it. -->
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-admin</artifactId>

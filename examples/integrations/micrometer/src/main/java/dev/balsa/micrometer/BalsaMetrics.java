@@ -6,6 +6,7 @@ import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.wal.Wal;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
@@ -40,6 +41,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
   private final HostMetrics host;
   private final @Nullable NettyTransport transport;
   private final @Nullable Wal wal;
+  private final @Nullable ShardMeters shards;
   private final Tags tags;
   private final List<Function<MeterSet, TaggedMeters>> taggedKinds = new ArrayList<>();
   private final List<MeterSet> totals = new ArrayList<>();
@@ -52,6 +54,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     host = builder.host;
     transport = builder.transport;
     wal = builder.wal;
+    shards = builder.shards;
     tags = builder.tags;
     if (builder.perGroup) {
       taggedKinds.add(builder.groups);
@@ -98,6 +101,9 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
       register(meters, wal);
     }
     sources.forEach(source -> source.register(meters));
+    if (shards != null) {
+      shards.register(meters);
+    }
     if (tagged.isEmpty() && !taggedKinds.isEmpty()) {
       var unused = timer.scheduleWithFixedDelay(this::refresh, 1, 1, TimeUnit.SECONDS);
     }
@@ -174,6 +180,7 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
     private final Function<MeterSet, TaggedMeters> groups;
     private @Nullable NettyTransport transport;
     private @Nullable Wal wal;
+    private @Nullable ShardMeters shards;
     private Tags tags = Tags.empty();
     private boolean perGroup;
     private boolean perPeer;
@@ -202,6 +209,15 @@ public final class BalsaMetrics implements MeterBinder, AutoCloseable {
      */
     public Builder wal(ObservedLog log) {
       return wal(log.wal());
+    }
+
+    /**
+     * Adds gauges for lost and blocked shards, and for replicas that do not run. Reading the first
+     * two lists the catalog in the background, and returns the count of the previous listing.
+     */
+    public Builder shards(Shards<?, ?, ?> shards) {
+      this.shards = new ShardMeters(Objects.requireNonNull(shards, "shards"));
+      return this;
     }
 
     /** Whether each running group gets ten gauges with the tag {@code group}. Default: false. */

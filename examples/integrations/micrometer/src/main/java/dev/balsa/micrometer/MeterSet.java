@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -45,9 +46,13 @@ final class MeterSet implements MetricVisitor {
   }
 
   void counter(String name, String description, LongSupplier value) {
+    total(name, description, () -> (double) value.getAsLong());
+  }
+
+  private void total(String name, String description, DoubleSupplier value) {
     // Micrometer holds the object weakly and the function strongly, so the function captures it.
     meters.add(
-        FunctionCounter.builder(PREFIX + name, value, unused -> (double) value.getAsLong())
+        FunctionCounter.builder(PREFIX + name, value, unused -> value.getAsDouble())
             .tags(tags)
             .description(description)
             .register(registry));
@@ -66,19 +71,28 @@ final class MeterSet implements MetricVisitor {
             .register(registry));
   }
 
-  /** Micrometer cannot adopt buckets that are filled elsewhere, so this exports quantiles. */
   @Override
   public void histogram(Metric metric, HostMetrics.Histogram values) {
+    histogram(metric.name(), metric.description(), values, 1);
+    if (metric.name().endsWith("_nanos")) {
+      String name = metric.name().replaceFirst("_nanos$", "_seconds");
+      histogram(name, metric.name() + " in seconds", values, 1e9);
+    }
+  }
+
+  /** Micrometer cannot adopt buckets that are filled elsewhere, so this exports quantiles. */
+  private void histogram(
+      String name, String description, HostMetrics.Histogram values, double divisor) {
     for (double quantile : new double[] {0.5, 0.99}) {
       gauge(
-          metric.name(),
-          metric.description(),
-          () -> values.quantile(quantile),
+          name,
+          description,
+          () -> values.quantile(quantile) / divisor,
           "phi",
           Double.toString(quantile));
     }
-    counter(metric.name() + "_observations", "Number of values of " + metric.name(), values::count);
-    counter(metric.name() + "_accumulated", "Sum of the values of " + metric.name(), values::sum);
+    counter(name + "_observations", "Number of values of " + name, values::count);
+    total(name + "_accumulated", "Sum of the values of " + name, () -> values.sum() / divisor);
   }
 
   void remove() {

@@ -16,6 +16,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
@@ -27,6 +28,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -114,6 +116,39 @@ class BalsaMetricsTest {
     assertThat(gauge("wal_storage_full")).isZero();
     assertThat(gauge("transport_peers")).isZero();
     assertThat(registry.getMeters()).noneMatch(meter -> meter.getId().getTag("group") != null);
+  }
+
+  @Test
+  void durationsAreAlsoInSeconds() throws Exception {
+    BalsaMetrics.of(host).build().bindTo(registry);
+    propose(host.group(7, new Echo()));
+    host.close();
+    assertThat(gauge("write_seconds", "phi", "0.99"))
+        .isPositive()
+        .isEqualTo(gauge("write_nanos", "phi", "0.99") / 1e9);
+    assertThat(registry.get("balsa.write_seconds_accumulated").functionCounter().count())
+        .isEqualTo(host.metrics().writeNanos.sum() / 1e9);
+    assertThat(registry.get("balsa.write_seconds_observations").functionCounter().count())
+        .isEqualTo((double) host.metrics().writeNanos.count());
+  }
+
+  @Test
+  void aReplicaThatCannotStartIsCounted() throws Exception {
+    Shards<Long, Long, Echo> shards =
+        Shards.<Long, Long, Echo>on(
+                host,
+                Codec.LONG,
+                id -> {
+                  throw new IllegalStateException("injected");
+                })
+            .start();
+    BalsaMetrics.of(host).shards(shards).build().bindTo(registry);
+    assertThat(gauge("shard_replicas_down")).isZero();
+    assertThat(gauge("shards_with_problems")).isZero();
+    await(() -> shards.catalog().readyTerm() != 0);
+    var unused = shards.create(7, Set.of(1L));
+    await(() -> gauge("shard_replicas_down") == 1 && gauge("shards_with_problems") == 1);
+    assertThat(gauge("shards_lost")).isZero();
   }
 
   @Test
