@@ -249,3 +249,48 @@ groups:
           summary: "{{ $labels.instance }}: a log write takes {{ $value | humanizeDuration }} on average"
           description: "Give the log a faster disk, or one of its own."
           runbook_url: "{{ $externalLabels.balsa_manual }}zones-and-regions.md#disk"
+
+      - alert: BalsaSessionTableFull
+        expr: balsa_groups_session_table_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} group(s) refuse new sessions or keys"
+          description: "See the table with balsa-admin sessions. Raise the limit or lower the time to live with set-session-limits."
+          runbook_url: "{{ $externalLabels.balsa_manual }}typed-commands.md#limits-and-expiry"
+
+      - alert: BalsaRemoteOverloaded
+        expr: rate(balsa_remote_overloaded_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the remote port refuses requests as overloaded"
+          description: "Send less, or raise the limit that the refusal names."
+          runbook_url: "{{ $externalLabels.balsa_manual }}remote.md#limits"
+
+      - alert: BalsaRemoteConnectionsRefused
+        expr: rate(balsa_remote_connections_refused_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the remote port is at its connection limit"
+          description: "Share one client per process, or raise maxConnections."
+          runbook_url: "{{ $externalLabels.balsa_manual }}remote.md#limits"
+
+      - alert: BalsaRemoteClientsEvicted
+        expr: rate(balsa_remote_evictions_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: slow clients are disconnected to free memory"
+          description: "Find the slow clients, or raise memoryBytes."
+          runbook_url: "{{ $externalLabels.balsa_manual }}remote.md#memory"
+
+      - alert: BalsaRemoteRequestsDenied
+        expr: rate(balsa_remote_denied_total[5m]) > 0
+        for: 15m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }}: the remote port denies requests"
+          description: "Check the clients' certificates and the authorizer."
+          runbook_url: "{{ $externalLabels.balsa_manual }}security.md#remote-clients"

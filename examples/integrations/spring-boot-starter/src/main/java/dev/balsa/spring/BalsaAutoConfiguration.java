@@ -93,8 +93,14 @@ public final class BalsaAutoConfiguration {
   }
 
   @Bean
-  BalsaMetrics balsaMetrics(RaftHost host, HostFactory factory, BalsaProperties properties) {
-    return BalsaMetrics.of(host)
+  BalsaMetrics balsaMetrics(
+      RaftHost host,
+      HostFactory factory,
+      BalsaProperties properties,
+      ObjectProvider<Shards<?, ?, ?>> shards) {
+    BalsaMetrics.Builder metrics = BalsaMetrics.of(host);
+    shards.ifAvailable(metrics::shards);
+    return metrics
         .transport(factory.transport)
         .wal(factory.log)
         .perGroup(properties.metrics().perGroup())
@@ -133,6 +139,11 @@ public final class BalsaAutoConfiguration {
     }
 
     @Bean
+    PodAdmission balsaGroupAdmission(HostFactory factory, RaftNode<?> balsaNode) {
+      return new PodAdmission(factory, balsaNode, null);
+    }
+
+    @Bean
     HostHealth balsaGroupHealth(RaftHost host, RaftNode<?> balsaNode) {
       return new HostHealth(host, balsaNode, null, HostHealth.PATIENCE);
     }
@@ -160,6 +171,11 @@ public final class BalsaAutoConfiguration {
         ShardedService<C, R, M> service,
         Shards<C, R, M> shards) {
       return new RemoteLifecycle(remote, balsaMetrics, () -> service.server.apply(host, shards));
+    }
+
+    @Bean
+    PodAdmission balsaShardsAdmission(HostFactory factory, Shards<?, ?, ?> shards) {
+      return new PodAdmission(factory, shards.catalog(), shards);
     }
 
     @Bean

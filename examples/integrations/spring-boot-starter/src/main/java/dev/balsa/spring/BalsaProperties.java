@@ -19,7 +19,7 @@ import org.springframework.util.unit.DataSize;
  * The {@code balsa.*} properties. The parameter comments become the metadata that IDEs show.
  *
  * @param enabled Whether to start Balsa.
- * @param id This member's id, 1 or more. Required.
+ * @param id This member's id, 1 or more. Required without balsa.pods.address.
  * @param dataDir Directory for the log and the databases. Required.
  * @param members Founding members, each as id=host:port, or a map from id to host:port; the same
  *     text on all of them.
@@ -30,6 +30,7 @@ import org.springframework.util.unit.DataSize;
  * @param join Peer addresses of existing members, in place of balsa.members.
  * @param joinTimeout How long the start waits for one of them to answer.
  * @param probes Whether the application's liveness and readiness follow Balsa's.
+ * @param pods One configuration for all pods of a StatefulSet.
  * @param peer The port for other members.
  * @param remote The port for clients.
  * @param node Timers, limits and threads.
@@ -49,6 +50,7 @@ record BalsaProperties(
     @DefaultValue List<String> join,
     @DefaultValue("30s") Duration joinTimeout,
     @DefaultValue("true") boolean probes,
+    @DefaultValue Pods pods,
     @DefaultValue Peer peer,
     @DefaultValue Remote remote,
     @DefaultValue Node node,
@@ -60,6 +62,26 @@ record BalsaProperties(
     clusterToken = stripped(clusterToken);
     members = PropertySyntax.addresses(members);
     join = PropertySyntax.addresses(join);
+  }
+
+  /**
+   * One configuration for all pods of a StatefulSet.
+   *
+   * @param address Peer address of each pod, as host:port with {ordinal} in place of its ordinal.
+   *     Replaces balsa.id, balsa.members and balsa.join.
+   * @param founders How many pods found the cluster; 0 once it exists, so that none ever does.
+   * @param name This pod's name, which ends in its ordinal. By default the host name.
+   * @param retiredIds Ids that were removed from the cluster. Their pods use an id 1000 higher.
+   */
+  record Pods(
+      @Nullable String address,
+      @DefaultValue("3") int founders,
+      @Nullable String name,
+      @DefaultValue List<Long> retiredIds) {
+    Pods {
+      address = PropertySyntax.unquoted(address);
+      name = PropertySyntax.unquoted(name);
+    }
   }
 
   /**

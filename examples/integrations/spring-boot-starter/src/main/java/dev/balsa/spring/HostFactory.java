@@ -31,15 +31,19 @@ final class HostFactory {
   final NettyTransport transport;
   final ObservedLog log;
   final @Nullable PortTls tls;
+  final @Nullable Pod pod;
   private final Path directory;
   private final BalsaProperties properties;
   private final RaftHostBuilder host = RaftHost.builder();
   private final String bindProperty;
+  private final List<String> seeds;
 
   HostFactory(
       BalsaProperties properties, Supplier<SslBundles> bundles, List<BalsaCustomizer> customizers) {
     this.properties = properties;
-    Long id = properties.id();
+    Pod self = Pod.of(properties);
+    pod = self;
+    Long id = self == null ? properties.id() : Long.valueOf(self.id());
     if (id == null || id < 1) {
       throw new PropertyException(
           "balsa.id", "must be 1 or more, but is " + Objects.toString(id, "not set"));
@@ -67,7 +71,9 @@ final class HostFactory {
             properties.wal(),
             () -> properties.wal().toConfig(directory.resolve("wal")));
     log = new ObservedLog(Wal.in(wal));
-    Members founders = founders(properties, id);
+    Members founders =
+        self == null ? founders(properties, id) : naming("balsa.pods.address", self::founders);
+    String addressProperty = self == null ? "balsa.members" : "balsa.pods.address";
 
     BalsaProperties.Peer peer = properties.peer();
     String bundle = peer.sslBundle();
@@ -75,24 +81,33 @@ final class HostFactory {
         bundle == null
             ? null
             : naming("balsa.peer.ssl-bundle", () -> PortTls.load(bundles.get(), bundle));
-    bindProperty = peer.bind() == null ? "balsa.members" : "balsa.peer.bind";
-    NettyTransport.Builder network = network(peer, founders.addresses().get(id));
+    bindProperty = peer.bind() == null ? addressProperty : "balsa.peer.bind";
+    NettyTransport.Builder network =
+        network(peer, self == null ? founders.addresses().get(id) : self.address());
     customizers.forEach(customizer -> customizer.transport(network));
     transport = PropertyException.namingPort(bindProperty, "balsa.peer", network::build);
-    founders.addresses().values().forEach(address -> requireDialable("balsa.members", address));
+    founders.addresses().values().forEach(address -> requireDialable(addressProperty, address));
     properties.join().forEach(address -> requireDialable("balsa.join", address));
+    String token = Objects.toString(properties.clusterToken(), "");
+    boolean isRestoring = false;
+    seeds =
+        self == null
+            ? properties.join()
+            : naming(
+                "balsa.data-dir", () -> self.seeds(transport, log, directory, token, isRestoring));
 
+    // With a majority, emptied pods could found a second cluster while the others are down.
     host.self(id)
         .transport(transport)
         .storage(log)
         .machineDirectory(directory.resolve("machines"))
-        .requireAllFounders(properties.requireAllFounders())
+        .requireAllFounders(properties.requireAllFounders() || self != null)
         .options(options(properties));
     naming("balsa.join-timeout", () -> host.joinTimeout(properties.joinTimeout()));
-    if (properties.join().isEmpty()) {
-      host.bootstrap(founders, Objects.toString(properties.clusterToken(), ""));
+    if (seeds.isEmpty()) {
+      host.bootstrap(founders, token);
     } else {
-      host.join(properties.join().toArray(String[]::new));
+      host.join(seeds.toArray(String[]::new));
     }
     customizers.forEach(customizer -> customizer.host(host));
   }

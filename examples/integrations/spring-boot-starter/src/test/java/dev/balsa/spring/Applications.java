@@ -10,6 +10,7 @@ import dev.balsa.remote.Protocol;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -88,26 +89,31 @@ abstract class Applications {
   ConfigurableApplicationContext start(Class<?> source, String... properties) throws IOException {
     SpringApplication application = new SpringApplication(source);
     application.setRegisterShutdownHook(false);
-    application.setDefaultProperties(
-        Map.of(
-            "balsa.id",
-            "1",
-            "balsa.data-dir",
-            directory + "/${balsa.id}",
-            "balsa.members",
-            "1=" + FreePorts.address(),
-            "balsa.wal.segment-bytes",
-            "256KB",
-            "balsa.node.tick",
-            "50ms",
-            "balsa.node.request-timeout",
-            "30s",
-            "spring.main.web-application-type",
-            "none",
-            "spring.main.banner-mode",
-            "off",
-            "logging.level.root",
-            "off"));
+    Map<String, Object> defaults =
+        new HashMap<>(
+            Map.of(
+                "balsa.id",
+                "1",
+                "balsa.data-dir",
+                directory + "/${balsa.id}",
+                "balsa.members",
+                "1=" + FreePorts.address(),
+                "balsa.wal.segment-bytes",
+                "256KB",
+                "balsa.node.tick",
+                "50ms",
+                "balsa.node.request-timeout",
+                "30s",
+                "spring.main.web-application-type",
+                "none",
+                "spring.main.banner-mode",
+                "off",
+                "logging.level.root",
+                "off"));
+    if (Stream.of(properties).anyMatch(each -> each.startsWith("balsa.pods."))) {
+      defaults.remove("balsa.id");
+    }
+    application.setDefaultProperties(defaults);
     ConfigurableApplicationContext context =
         application.run(Stream.of(properties).map(each -> "--" + each).toArray(String[]::new));
     started.add(context);

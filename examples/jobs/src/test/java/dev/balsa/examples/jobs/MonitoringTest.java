@@ -183,6 +183,12 @@ class MonitoringTest {
     causes.put("BalsaServiceDown", Map.of(series("groups"), "2 stale"));
     causes.put("BalsaCorruptionFound", Map.of(series("corruptions_found_total"), "0 1+0x39"));
     causes.put("BalsaOverloaded", Map.of(series("proposals_shed_total"), "0+9x40"));
+    causes.put("BalsaRemoteOverloaded", Map.of(series("remote_overloaded_total"), "0+9x40"));
+    causes.put(
+        "BalsaRemoteConnectionsRefused",
+        Map.of(series("remote_connections_refused_total"), "0+9x40"));
+    causes.put("BalsaRemoteClientsEvicted", Map.of(series("remote_evictions_total"), "0+9x40"));
+    causes.put("BalsaRemoteRequestsDenied", Map.of(series("remote_denied_total"), "0+9x40"));
     causes.put(
         "BalsaDiskSlow",
         Map.of(

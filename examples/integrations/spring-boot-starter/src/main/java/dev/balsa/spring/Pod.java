@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static dev.balsa.spring.PropertyException.naming;
+import static dev.balsa.spring.PropertyException.require;
+
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.spi.Introduction;
+import dev.balsa.raft.spi.LogDirectory;
+import dev.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * This process as a pod of a StatefulSet: its id, the other pods' addresses, and whether it founds
+ * the cluster or joins it.
+ *
+ * <p><b>Threads.</b> Immutable.
+ */
+@NullMarked
+final class Pod {
+  private static final Logger LOG = LoggerFactory.getLogger(Pod.class);
+  private static final String ORDINAL = "{ordinal}";
+  private static final Pattern NAME = Pattern.compile("([^.]+-(0|[1-9]\\d{0,2}))(\\..*)?");
+  private static final int MAX_PODS = 1000;
+
+  /** A pod does not know the size of its set, so it tries this many beyond those that it knows. */
+  static final int LOOKAHEAD = 4;
+
+  private final BalsaProperties.Pods settings;
+  private final String template;
+  private final int ordinal;
+
+  /** Null unless {@code balsa.pods.address} is set. */
+  static @Nullable Pod of(BalsaProperties properties) {
+    String template = properties.pods().address();
+    if (template == null) {
+      return null;
+    }
+    require(
+        properties.id() == null && properties.members().isEmpty() && properties.join().isEmpty(),
+        "balsa.pods.address",
+        "replaces balsa.id, balsa.members and balsa.join; remove them");
+    require(
+        Objects.requireNonNullElse(properties.node().repair(), properties.preset()),
+        "balsa.pods.address",
+        "needs balsa.preset=true or balsa.node.repair=true, so that an emptied pod can return");
+    return new Pod(properties.pods(), template);
+  }
+
+  private Pod(BalsaProperties.Pods settings, String template) {
+    this.settings = settings;
+    this.template = template;
+    require(
+        template.contains(ORDINAL),
+        "balsa.pods.address",
+        "'" + template + "' lacks {ordinal}; write it like jobs-{ordinal}.jobs.default.svc:7100");
+    require(
+        settings.founders() >= 0 && settings.founders() < MAX_PODS,
+        "balsa.pods.founders",
+        "must be 0 to 999, but is " + settings.founders());
+    String name = naming("balsa.pods.name", () -> hostName(settings));
+    Matcher parts = NAME.matcher(name);
+    require(
+        parts.matches(),
+        "balsa.pods.name",
+        "the host name '"
+            + name
+            + "' does not end in an ordinal from 0 to 999, as jobs-0 does; use a StatefulSet, or set this property");
+    ordinal = Integer.parseInt(parts.group(2));
+    // A pod of another set with a copy of this configuration would claim a member's id.
+    Matcher own = NAME.matcher(address(ordinal).replaceFirst(":\\d+$", ""));
+    require(
+        !own.matches() || own.group(1).equalsIgnoreCase(parts.group(1)),
+        "balsa.pods.address",
+        "gives '%s' the address %s, which is another pod's; begin it with this StatefulSet's name"
+            .formatted(name, address(ordinal)));
+  }
+
+  private static String hostName(BalsaProperties.Pods settings) throws IOException {
+    String name = settings.name() == null ? System.getenv("HOSTNAME") : settings.name();
+    return name == null ? InetAddress.getLocalHost().getHostName() : name;
+  }
+
+  long id() {
+    return id(ordinal);
+  }
+
+  long id(int pod) {
+    long id = pod + 1L;
+    while (settings.retiredIds().contains(id)) {
+      id += MAX_PODS;
+    }
+    return id;
+  }
+
+  static int ordinalOf(long id) {
+    return Math.floorMod(id - 1, MAX_PODS);
+  }
+
+  String address() {
+    return address(ordinal);
+  }
+
+  String address(int pod) {
+    return template.replace(ORDINAL, Integer.toString(pod));
+  }
+
+  Members founders() {
+    Map<Long, String> addresses = new TreeMap<>();
+    IntStream.range(0, settings.founders()).forEach(pod -> addresses.put(pod + 1L, address(pod)));
+    return addresses.isEmpty() ? Members.none() : Members.of(addresses);
+  }
+
+  /**
+   * The addresses through which this pod joins; empty if it is a founder.
+   *
+   * <p>The first election needs all founders, so one founder with data prevents a second founding.
+   * That leaves the case that only later pods have data, so an empty founder asks them first.
+   *
+   * @param isRestoring whether the founders start from a backup, which changes the cluster id
+   */
+  List<String> seeds(
+      Transport transport, LogDirectory log, Path directory, String token, boolean isRestoring)
+      throws IOException {
+    List<String> others =
+        IntStream.range(0, Math.max(ordinal + 1, settings.founders()) + LOOKAHEAD)
+            .filter(pod -> pod != ordinal)
+            .mapToObj(this::address)
+            .toList();
+    Path note = directory.resolve("joined");
+    if (id() > settings.founders() || Files.exists(note)) {
+      return others;
+    }
+    if (log.withRepair().isFormatted()) {
+      return List.of();
+    }
+    for (String address : others) {
+      if (showsCluster(transport, address, token, isRestoring)) {
+        LOG.info("this pod is empty, and {} belongs to an existing cluster; joining it", address);
+        // Before the log exists. Restarted before its admission, the pod would otherwise take the
+        // formatted log for a founder's.
+        Files.writeString(note, "This pod never founds a cluster.\n", StandardCharsets.UTF_8);
+        DataFiles.sync(note);
+        DataFiles.syncDirectory(directory);
+        return Stream.concat(Stream.of(address), others.stream()).distinct().toList();
+      }
+    }
+    return List.of();
+  }
+
+  /** Whether the answer is more than that of a pod that waits for the first election. */
+  private boolean showsCluster(
+      Transport transport, String address, String token, boolean isRestoring) {
+    try {
+      Introduction answer = transport.ask(address);
+      return answer.addresses().keySet().stream().anyMatch(id -> id > settings.founders())
+          || (!isRestoring && answer.clusterId() != founders().clusterId(token));
+    } catch (IOException e) {
+      LOG.debug("no answer from {}", address, e);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.Transport;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Adds new pods to the cluster. Only a member can change the membership, so the leader of the only
+ * group, or of the catalog, looks for pods that have joined and wait. It never removes one.
+ *
+ * <p><b>Threads.</b> One of its own, because lookups and questions block; none without pods.
+ */
+@NullMarked
+final class PodAdmission implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PodAdmission.class);
+  private static final long INTERVAL_SECONDS = 2;
+
+  private final Transport transport;
+  private final RaftNode<?> main;
+  private final @Nullable Shards<?, ?, ?> shards;
+  private final Map<Long, String> lastProblems = new HashMap<>();
+  private final ScheduledExecutorService timer =
+      Executors.newSingleThreadScheduledExecutor(PodAdmission::daemon);
+
+  /** {@code main} is the only group, or the catalog of {@code shards}. */
+  PodAdmission(HostFactory host, RaftNode<?> main, @Nullable Shards<?, ?, ?> shards) {
+    this.transport = host.transport;
+    this.main = main;
+    this.shards = shards;
+    Pod self = host.pod;
+    if (self != null) {
+      var unused =
+          timer.scheduleWithFixedDelay(() -> scan(self), 0, INTERVAL_SECONDS, TimeUnit.SECONDS);
+    }
+  }
+
+  private void scan(Pod self) {
+    Membership members = main.status().membership();
+    int last =
+        members.members().stream().mapToInt(each -> Pod.ordinalOf(each.id())).max().orElse(0);
+    for (int pod = 0; pod <= last + Pod.LOOKAHEAD && main.readyTerm() != 0; pod++) {
+      long id = self.id(pod);
+      String address = self.address(pod);
+      try {
+        if (!members.contains(id) && isWaiting(self, address)) {
+          admit(id, address);
+          LOG.info("admitted the pod at {} as member {}", address, id);
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      } catch (ExecutionException | RuntimeException e) {
+        String problem = String.valueOf(e.getMessage());
+        if (!problem.equals(lastProblems.put(id, problem))) {
+          LOG.warn(
+              "cannot admit the pod at {} as member {} yet: {}. If that id was removed, add it to balsa.pods.retired-ids and delete the pod's volume",
+              address,
+              id,
+              problem);
+        }
+      }
+    }
+  }
+
+  private boolean isWaiting(Pod self, String address) {
+    try {
+      // Most of these pods do not exist, and the transport would warn of each unknown name.
+      var unused = InetAddress.getByName(address.substring(0, address.lastIndexOf(':')));
+      // A volume that is left from another cluster must not become a member that never answers.
+      return transport.ask(address).clusterId() == transport.ask(self.address()).clusterId();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private void admit(long id, String address) throws ExecutionException, InterruptedException {
+    if (shards == null) {
+      Member learner = Member.of(id, address).withAutoPromote();
+      main.changeMembership(MembershipChange.none().addLearner(learner)).get();
+    } else {
+      shards.addHost(id, address).get();
+    }
+  }
+
+  @Override
+  public void close() {
+    timer.shutdownNow();
+  }
+
+  private static Thread daemon(Runnable task) {
+    Thread thread = new Thread(task, "balsa-pods");
+    thread.setDaemon(true);
+    return thread;
+  }
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.FreePorts;
+import java.io.IOException;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.FileSystemUtils;
+
+@DisabledOnOs(value = OS.MAC, disabledReason = "has only one loopback address")
+class PodsTest extends Applications {
+  private final Map<Integer, ConfigurableApplicationContext> pods = new TreeMap<>();
+  private int port;
+
+  @BeforeEach
+  void choosePort() throws IOException {
+    port = FreePorts.port();
+  }
+
+  /** Without the preset, which would require all founders by itself. */
+  private String[] properties(int pod, String... changed) {
+    Map<String, String> all = new TreeMap<>();
+    Stream.concat(
+            Stream.of(
+                "balsa.members=",
+                "balsa.node.repair=true",
+                "balsa.join-timeout=2m",
+                "balsa.data-dir=" + directory.resolve("pod-" + pod),
+                "balsa.pods.address=127.0.0.1{ordinal}:" + port,
+                "balsa.pods.name=total-" + pod + ".total.default.svc"),
+            Stream.of(changed))
+        .forEach(each -> all.put(each.substring(0, each.indexOf('=')), each));
+    return all.values().toArray(String[]::new);
+  }
+
+  private void run(int pod, String... changed) throws IOException {
+    pods.put(pod, start(OneGroup.class, properties(pod, changed)));
+  }
+
+  private void empty(int pod) throws IOException {
+    pods.get(pod).close();
+    assertThat(FileSystemUtils.deleteRecursively(directory.resolve("pod-" + pod))).isTrue();
+  }
+
+  private RaftNode<?> node(int pod) {
+    return pods.get(pod).getBean(RaftNode.class);
+  }
+
+  private void awaitVote(int pod) throws Exception {
+    await(
+        () -> {
+          Membership members = node(pod).status().membership();
+          return isReady(pods.get(pod))
+              && !members.isJoint()
+              && members.isVoter(node(pod).self().id())
+              && members.binds(node(pod).self());
+        });
+  }
+
+  @SuppressWarnings("unchecked") // the bean of OneGroup
+  private long addOnce(int pod, String key, long amount) throws InterruptedException {
+    TypedClient<Long, Long> client = pods.get(pod).getBean(TypedClient.class);
+    while (true) {
+      try {
+        return client.proposeOnce(key, amount).get().value();
+      } catch (ExecutionException e) {
+        Thread.sleep(50);
+      }
+    }
+  }
+
+  /** For four election timeouts. A slow machine can only hide a fault here. */
+  private void assertNoLeader(int pod) throws InterruptedException {
+    Thread.sleep(2000);
+    assertThat(node(pod).status().leader()).isZero();
+    assertThat(isReady(pods.get(pod))).isFalse();
+  }
+
+  @Test
+  void aMajorityOfEmptyFoundersWaitsAndAnEmptiedOneGetsItsStateBack() throws Exception {
+    run(0);
+    run(1);
+    run(3);
+    assertNoLeader(0);
+    // The pod that waits for its admission is no sign of an existing cluster.
+    run(2);
+    awaitVote(3);
+    assertThat(node(3).self().id()).isEqualTo(4);
+    assertThat(addOnce(3, "first", 5)).isEqualTo(5);
+
+    for (int pod : new int[] {0, 3}) {
+      empty(pod);
+      run(pod);
+      awaitVote(pod);
+    }
+    assertThat(addOnce(0, "second", 2)).isEqualTo(7);
+  }
+
+  @Test
+  void emptiedFoundersDoNotFoundAgainBesideALaterPod() throws Exception {
+    String founders = "balsa.pods.founders=1";
+    run(0, founders);
+    run(1, founders);
+    awaitVote(1);
+    empty(0);
+    run(0, founders);
+    assertThat(node(0).status().membership().isSoleVoter(1)).isFalse();
+    assertNoLeader(0);
+
+    // Nor after a restart, when its log is formatted.
+    pods.get(0).close();
+    run(0, founders);
+    assertThat(node(0).status().membership().isSoleVoter(1)).isFalse();
+  }
+
+  @Test
+  void withoutFoundersAPodKeepsItsClusterButNeverStartsOne() throws Exception {
+    run(0, "balsa.pods.founders=1");
+    assertThat(addOnce(0, "first", 5)).isEqualTo(5);
+    pods.get(0).close();
+    run(0, "balsa.pods.founders=0", "balsa.pods.retired-ids=2, 1002");
+    run(1, "balsa.pods.founders=0", "balsa.pods.retired-ids=2, 1002");
+    awaitVote(1);
+    assertThat(node(1).self().id()).isEqualTo(2002);
+    assertThat(addOnce(1, "second", 2)).isEqualTo(7);
+
+    empty(1);
+    empty(0);
+    assertRefused(
+        OneGroup.class,
+        "says which cluster to join",
+        properties(0, "balsa.pods.founders=0", "balsa.join-timeout=0"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "balsa.id=1|replaces balsa.id",
+        "balsa.node.repair=false|needs balsa.preset=true",
+        "balsa.pods.founders=-1|balsa.pods.founders: must be 0 to 999",
+        "balsa.pods.name=total-7d9f8-x2k4p|does not end in an ordinal",
+        "balsa.pods.name=total-24567|does not end in an ordinal",
+        "balsa.pods.address=127.0.0.1:1|lacks {ordinal}",
+        "balsa.pods.address=other-{ordinal}.invalid:1|which is another pod's"
+      })
+  void aWrongPropertyIsNamedAndCreatesNothing(String property, String message) {
+    assertRefused(OneGroup.class, message, properties(0, property));
+    assertThat(directory).isEmptyDirectory();
+  }
+}
