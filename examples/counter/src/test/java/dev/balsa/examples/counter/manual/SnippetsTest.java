@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>A block that starts with {@code package} is a program: it must run and print the page's next
  * {@code text} block. Any other block must be consecutive lines of a source file that the build
- * compiles, apart from white space. To add a snippet, write it in a test and paste it into the
+ * compiles, or of such a program, apart from white space. To add a snippet, write it in a test and paste it into the
  * page.
  */
 class SnippetsTest {
@@ -34,6 +34,11 @@ class SnippetsTest {
   @TestFactory
   List<DynamicTest> javaBlocksAreTestedCode(@TempDir Path directory) throws IOException {
     List<String> sources = sources();
+    for (Page page : pages()) {
+      page.blocks().stream()
+          .filter(SnippetsTest::isProgram)
+          .forEach(program -> sources.add(normalize(program.lines())));
+    }
     List<DynamicTest> tests = new ArrayList<>();
     for (Page page : pages()) {
       for (Block block : page.blocks()) {
@@ -41,13 +46,17 @@ class SnippetsTest {
           continue;
         }
         tests.add(
-            block.lines().get(0).startsWith("package ")
+            isProgram(block)
                 ? dynamicTest(block + " runs", () -> checkProgram(page, block, directory))
                 : dynamicTest(block + " is an excerpt", () -> checkExcerpt(block, sources)));
       }
     }
     assertThat(tests).hasSizeGreaterThan(10).anyMatch(t -> t.getDisplayName().endsWith("runs"));
     return tests;
+  }
+
+  private static boolean isProgram(Block block) {
+    return block.language().equals("java") && block.lines().get(0).startsWith("package ");
   }
 
   private static void checkExcerpt(Block block, List<String> sources) {

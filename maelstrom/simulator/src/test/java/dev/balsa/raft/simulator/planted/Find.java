@@ -35,7 +35,12 @@ record Find(String id, String story, String broken, String profile, long seeds, 
         cells[3].strip(),
         cells[4].strip(),
         Long.parseLong(cells[5].strip()),
-        Long.parseLong(cells[6].strip()));
+        cells[6].isBlank() ? 0 : Long.parseLong(cells[6].strip()));
+  }
+
+  /** The row for the page, which leaves out the CPU time of the run. */
+  String pageRow() {
+    return "| " + String.join(" | ", id, story, broken, profile, Long.toString(seeds)) + " |";
   }
 
   /** What came of a search that went on where another had found nothing. */

@@ -81,7 +81,7 @@ final class Finds {
     int first = firstRow(lines);
     List<String> rows = lines.subList(first, end(lines, first));
     rows.clear();
-    finds.stream().filter(Find::isCaught).forEach(find -> rows.add(find.toString()));
+    finds.stream().filter(Find::isCaught).forEach(find -> rows.add(find.pageRow()));
     Files.write(page, lines);
   }
 
