@@ -78,6 +78,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-test</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>
       <scope>test</scope>
@@ -144,6 +150,8 @@
             <configuration>
               <excludes>
                 <exclude>**/ArchitectureTest.java</exclude>
+                <!-- Spring 7's test support needs JUnit 6. -->
+                <exclude>**/TotalApplicationTest.java</exclude>
               </excludes>
               <classpathDependencyExcludes>
                 <exclude>org.springframework:*</exclude>
