@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>A block that starts with {@code package} is a program: it must run and print the page's next
  * {@code text} block. Any other block must be consecutive lines of a source file that the build
- * compiles, or of such a program, apart from white space. To add a snippet, write it in a test and paste it into the
- * page.
+ * compiles, or of such a program, apart from white space. To add a snippet, write it in a test and
+ * paste it into the page.
  */
 class SnippetsTest {
   private static final Pattern LOOPBACK = Pattern.compile("127\\.0\\.0\\.1:\\d+");
