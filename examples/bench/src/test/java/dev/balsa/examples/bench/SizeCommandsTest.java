@@ -66,6 +66,10 @@ class SizeCommandsTest {
     assertThat(after("restart, ms" + value)).isPositive();
     assertThat(after("independent replica: received, % of state" + value)).isGreaterThan(90);
     assertThat(after("earlier checkpoint: received, % of state" + value)).isBetween(0.9, 20.0);
+    for (String step : List.of("backup", "plain copy", "restore")) {
+      assertThat(after(step + ": longest write, ms" + value)).isPositive();
+    }
+    assertThat(after("start of the restored member, s" + value)).isPositive();
     assertThat(directory).isEmptyDirectory();
   }
 

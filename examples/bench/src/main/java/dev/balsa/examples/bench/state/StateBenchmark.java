@@ -3,6 +3,7 @@ package dev.balsa.examples.bench.state;
 
 import dev.balsa.examples.bench.measure.BenchException;
 import dev.balsa.examples.bench.measure.Figures;
+import dev.balsa.examples.bench.measure.MemberJvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,8 +16,10 @@ public final class StateBenchmark {
   private final List<Integer> sizes;
   private final int runs;
   private final int logMebibytes;
+  private final boolean isBackupOnly;
 
-  public StateBenchmark(List<Integer> sizes, int runs, int logMebibytes) {
+  public StateBenchmark(List<Integer> sizes, int runs, int logMebibytes, boolean isBackupOnly) {
+    this.isBackupOnly = isBackupOnly;
     this.sizes = sizes;
     this.runs = runs;
     this.logMebibytes = logMebibytes;
@@ -33,24 +36,49 @@ public final class StateBenchmark {
         cluster.load();
         figures.add("disk of the database, MB", size, cluster.diskBytes("machine") / 1e6);
         figures.add("disk of the log, MB", size, cluster.diskBytes("wal") / 1e6);
-        if (cluster.follower().ask("installed") != 0) {
+        if (!isBackupOnly && cluster.follower().ask("installed") != 0) {
           throw new BenchException(
               "the follower fell behind during the load and was sent the leader's files; use a less busy machine");
         }
       }
-      for (int run = 0; run < runs; run++) {
-        for (StateCluster cluster : clusters) {
-          measureRestart(cluster, figures);
-        }
+      if (!isBackupOnly) {
+        measureFollowers(clusters, figures);
       }
       for (StateCluster cluster : clusters) {
-        // The first transfer leaves the follower with the leader's files.
-        measureCatchUp(cluster, "independent replica", figures);
-        measureCatchUp(cluster, "earlier checkpoint", figures);
+        measureBackup(cluster, figures);
       }
     } finally {
       clusters.forEach(StateCluster::close);
     }
+  }
+
+  private void measureFollowers(List<StateCluster> clusters, Figures figures) throws IOException {
+    for (int run = 0; run < runs; run++) {
+      for (StateCluster cluster : clusters) {
+        measureRestart(cluster, figures);
+      }
+    }
+    for (StateCluster cluster : clusters) {
+      // The first transfer leaves the follower with the leader's files.
+      measureCatchUp(cluster, "independent replica", figures);
+      measureCatchUp(cluster, "earlier checkpoint", figures);
+    }
+  }
+
+  /** On the leader, where a pause delays every write. */
+  private static void measureBackup(StateCluster cluster, Figures figures) throws IOException {
+    int size = cluster.megabytes;
+    MemberJvm leader = cluster.leader();
+    leader.ask("idle", cluster.keys()); // warm-up
+    leader.ask("idle", cluster.keys());
+    figures.add("longest write before the backup, ms", size, leader.ask("longestWrite") / 1e6);
+    for (String step : List.of("backup", "copy", "restore")) {
+      String name = step.equals("copy") ? "plain copy" : step;
+      figures.add(name + ", s", size, leader.ask(step, cluster.keys()) / 1e9);
+      figures.add(name + ": longest write, ms", size, leader.ask("longestWrite") / 1e6);
+    }
+    figures.add(
+        "start of the restored member, s", size, leader.ask("startRestored", cluster.keys()) / 1e9);
   }
 
   private static void measureRestart(StateCluster cluster, Figures figures) throws IOException {

@@ -91,6 +91,10 @@ final class StateCluster implements AutoCloseable {
     return follower().ask("read", keys - 1);
   }
 
+  long keys() {
+    return keys;
+  }
+
   long stateBytes() {
     return keys * RandomValues.VALUE_BYTES;
   }

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** One member of the benchmark, as a process. Member 1 leads. */
 @NullMarked
@@ -33,8 +34,11 @@ final class StateMember {
   private final long startNanos = System.nanoTime();
   private final RaftNode<Applied<Long>> node;
   private final TypedClient<RandomValues.Write, Long> client;
+  private final Path directory;
+  private @Nullable BackupUnderLoad backup;
 
   private StateMember(long self, Path directory, int logBytes, Members members) throws IOException {
+    this.directory = directory;
     node =
         RaftNode.<Applied<Long>>builder()
             .self(self)
@@ -78,8 +82,18 @@ final class StateMember {
       case "bytesReadBeforeStart" -> bytesReadBeforeStart;
       case "received" -> node.metrics().checkpointBytesReceived.value();
       case "installed" -> node.metrics().snapshotsInstalled.value();
+      case "idle", "backup", "copy", "restore" -> backup().time(name, numbers[0]);
+      case "longestWrite" -> backup().longestWriteNanos.get();
+      case "startRestored" -> backup().startRestored(numbers[0]);
       default -> throw new IllegalArgumentException(name);
     };
+  }
+
+  private BackupUnderLoad backup() {
+    if (backup == null) {
+      backup = new BackupUnderLoad(node, client, directory);
+    }
+    return backup;
   }
 
   /** Writes the keys from {@code first} up to {@code end}. */
@@ -124,7 +138,7 @@ final class StateMember {
     return node.takeSnapshot().join();
   }
 
-  private static boolean succeeds(CompletableFuture<?> request) {
+  static boolean succeeds(CompletableFuture<?> request) {
     return request.handle((result, failure) -> failure == null).join();
   }
 
