@@ -12,7 +12,7 @@
 
   <artifactId>balsa-admin</artifactId>
   <name>Balsa admin tool</name>
-  <description>Administers any service that runs a RemoteServer; built on its published schema alone</description>
+  <description>Administers any service that runs a RemoteServer, through its published schema</description>
 
   <properties>
     <release.skip>false</release.skip>
@@ -24,6 +24,10 @@
     <dependency>
       <groupId>dev.balsa</groupId>
       <artifactId>raft-transport-netty</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-storage-wal</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -72,11 +76,6 @@
       <groupId>dev.balsa</groupId>
       <artifactId>raft-core</artifactId>
       <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>raft-storage-wal</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -5,7 +5,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
 
@@ -27,11 +26,16 @@ final class AdminException extends RuntimeException {
     this.isRetryable = isRetryable;
   }
 
-  static AdminException of(ExecutionException failure) {
+  static AdminException of(Exception failure) {
     Status status = Status.fromThrowable(failure);
     Metadata trailers =
         Objects.requireNonNullElse(Status.trailersFromThrowable(failure), new Metadata());
     String outcome = trailers.get(key("balsa-outcome"));
+    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      return new AdminException(
+          "the host runs an older release without this command, or is no Balsa service (%s); upgrade it, or check the address"
+              .formatted(status.getDescription()));
+    }
     if (outcome == null) {
       for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
         if (cause instanceof SSLHandshakeException || cause instanceof NotSslRecordException) {

@@ -47,7 +47,10 @@ import picocli.CommandLine.ScopeType;
       PlacementCommands.Resize.class,
       PlacementCommands.Unexpected.class,
       PlacementCommands.Discard.class,
-      PlacementCommands.Reinstate.class
+      PlacementCommands.Reinstate.class,
+      BackupCommands.Take.class,
+      BackupCommands.Verify.class,
+      RestoreCommand.class
     },
     synopsisSubcommandLabel = "COMMAND",
     footer =
@@ -65,7 +68,7 @@ public final class AdminTool {
       paramLabel = "DURATION",
       scope = ScopeType.INHERIT,
       description =
-          "How long to wait for a call, and to retry it, such as 10s or 2m; 30s by default. A running move, resize, drain, check, replacement or recovery has no limit.")
+          "How long to wait for a call, and to retry it, such as 10s or 2m; 30s by default. A running move, resize, drain, check, replacement, recovery, backup or restore has no limit.")
   Duration timeout = Duration.ofSeconds(30);
 
   @Option(
@@ -93,18 +96,24 @@ public final class AdminTool {
   public static void main(String[] arguments) {
     System.exit(
         run(
-            new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
-            new PrintWriter(System.out, true, StandardCharsets.UTF_8),
-            new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+            new Terminal(
+                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)),
+                new PrintWriter(System.out, true, StandardCharsets.UTF_8),
+                new PrintWriter(System.err, true, StandardCharsets.UTF_8),
+                Streams.standard()),
             arguments));
   }
 
   static int run(BufferedReader in, PrintWriter out, PrintWriter err, String... arguments) {
-    AdminTool tool = new AdminTool(new Terminal(in, out, err));
+    return run(new Terminal(in, out, err, Streams.NONE), arguments);
+  }
+
+  static int run(Terminal terminal, String... arguments) {
+    AdminTool tool = new AdminTool(terminal);
     try {
       return Syntax.configure(new CommandLine(tool))
-          .setOut(out)
-          .setErr(err)
+          .setOut(terminal.out)
+          .setErr(terminal.err)
           .setExpandAtFiles(false)
           .setExecutionExceptionHandler((failure, line, parsed) -> tool.report(failure))
           .execute(arguments);

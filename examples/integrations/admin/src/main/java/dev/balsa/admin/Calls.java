@@ -26,6 +26,11 @@ final class Calls {
     Future<T> start(AdminFutureStub stub);
   }
 
+  /** One attempt that blocks. */
+  interface Transfer {
+    void to(Survey.Host host) throws InterruptedException;
+  }
+
   private interface Attempt<T> {
     T make(int number) throws InterruptedException, ExecutionException;
   }
@@ -74,6 +79,19 @@ final class Calls {
   /** For a call that is safe to repeat and can take long. */
   void onAnyUntimed(Rpc<Empty> rpc) throws InterruptedException {
     retry(true, number -> rpc.start(endpoints.stub(survey.any(number, 0).address())).get());
+  }
+
+  /** On one of a shard's hosts, or on any host if none of them answers. */
+  void onShard(List<Long> hosts, Transfer transfer) throws InterruptedException {
+    retry(
+        false,
+        number -> {
+          List<Long> own = hosts.stream().filter(survey.answered::containsKey).toList();
+          Survey.Host host =
+              own.isEmpty() ? survey.any(number, 0) : survey.host(own.get(number % own.size()));
+          transfer.to(host);
+          return host;
+        });
   }
 
   Placement placement() throws InterruptedException {

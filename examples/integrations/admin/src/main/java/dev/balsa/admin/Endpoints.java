@@ -4,6 +4,8 @@ package dev.balsa.admin;
 import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
+import dev.balsa.remote.proto.BackupsGrpc;
+import dev.balsa.remote.proto.BackupsGrpc.BackupsBlockingV2Stub;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -78,6 +80,10 @@ final class Endpoints {
   /** Throws {@link IllegalArgumentException} if the options do not allow this address. */
   AdminFutureStub stub(String address) {
     return AdminGrpc.newFutureStub(channels.computeIfAbsent(address, this::connect));
+  }
+
+  BackupsBlockingV2Stub backups(String address) {
+    return BackupsGrpc.newBlockingV2Stub(channels.computeIfAbsent(address, this::connect));
   }
 
   private ManagedChannel connect(String address) {

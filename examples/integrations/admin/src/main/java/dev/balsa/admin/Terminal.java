@@ -27,17 +27,22 @@ final class Terminal {
   private boolean isConfirmed;
 
   private final BufferedReader in;
-  private final PrintWriter out;
-  private final PrintWriter err;
+  final PrintWriter out;
+  final PrintWriter err;
+  final Streams streams;
+  final ProgressBar bar;
   private final Map<String, String> shown = new HashMap<>();
 
-  Terminal(BufferedReader in, PrintWriter out, PrintWriter err) {
+  Terminal(BufferedReader in, PrintWriter out, PrintWriter err, Streams streams) {
     this.in = in;
     this.out = out;
     this.err = err;
+    this.streams = streams;
+    this.bar = new ProgressBar(err, streams.isErrTerminal());
   }
 
   void print(Table table) {
+    bar.clear();
     if (isJson) {
       table.printJson(out);
     } else {
@@ -47,18 +52,21 @@ final class Terminal {
 
   /** Shows what a question is about. */
   void explain(Table table) {
+    bar.clear();
     table.print(err);
   }
 
   void done(String result) {
+    bar.clear();
     if (isJson) {
       print(new Table("result").add(result));
     } else {
-      out.println(result);
+      out.println(Table.escape(result));
     }
   }
 
   void warn(String message) {
+    bar.clear();
     err.println("balsa-admin: " + Table.escape(message));
   }
 
@@ -84,6 +92,10 @@ final class Terminal {
               + hosts
               + (shard.getProblem().isEmpty() ? "" : " (" + shard.getProblem() + ")"));
     }
+  }
+
+  boolean isConfirmed() {
+    return isConfirmed;
   }
 
   /** Anything but "yes" or "y" refuses, the end of the input too. */

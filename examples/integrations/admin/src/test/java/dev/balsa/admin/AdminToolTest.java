@@ -298,7 +298,7 @@ class AdminToolTest {
   @Test
   void progressShowsEachPhaseOfAMoveOnce() {
     StringWriter err = new StringWriter();
-    Terminal terminal = new Terminal(null, null, new PrintWriter(err));
+    Terminal terminal = new Terminal(null, null, new PrintWriter(err), Streams.NONE);
     var shard = ShardReport.newBuilder().setId(7).setFrom(1).setTo(4).setPhase("JOINING");
     terminal.progress(shard.build());
     terminal.progress(shard.build());

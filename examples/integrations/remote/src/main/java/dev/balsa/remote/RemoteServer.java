@@ -347,6 +347,7 @@ public final class RemoteServer implements AutoCloseable {
           .intercept(access);
       List<BindableService> services = new ArrayList<>();
       services.add(new AdminService(groups, access, loops));
+      services.add(new BackupService(groups, access));
       services.add(new HealthService(groups, inFlight, calls != null));
       if (calls != null) {
         services.add(new DataService(calls, access, inFlight, maxMessageBytes));

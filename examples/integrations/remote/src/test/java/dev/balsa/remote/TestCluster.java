@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /** Hosts on real sockets and disks that keep a total, in one group or in shards. */
@@ -95,6 +96,10 @@ public final class TestCluster implements AutoCloseable {
           : RemoteServer.of(PROTOCOL, host, shards, Total::answer);
     }
 
+    public boolean reaches(long other) {
+      return host.isReachable(other);
+    }
+
     public void stop() {
       if (host != null) {
         host.close();
@@ -107,6 +112,7 @@ public final class TestCluster implements AutoCloseable {
 
   private final List<Host> hosts = new ArrayList<>();
   public boolean isPreset;
+  public Consumer<Members> beforeStart = founders -> {};
   private Path directory;
   private boolean isSharded;
   private UnaryOperator<RemoteServer.Builder> settings;
@@ -122,6 +128,7 @@ public final class TestCluster implements AutoCloseable {
       hosts.add(new Host());
       members = members.and(id, host(id).peerAddress, "").withClientAddress(id, host(id).address);
     }
+    beforeStart.accept(members);
     for (int id = 1; id <= count; id++) {
       launch(id, members);
     }

@@ -81,7 +81,9 @@ public final class BalsaAutoConfiguration {
   @Bean
   @Lazy(false)
   @DependsOn("balsaRemoteFactory")
-  RaftHost balsaHost(HostFactory factory) throws IOException {
+  RaftHost balsaHost(HostFactory factory, List<ShardedService<?, ?, ?>> sharded)
+      throws IOException {
+    factory.restoreIfAsked(!sharded.isEmpty());
     return factory.start();
   }
 

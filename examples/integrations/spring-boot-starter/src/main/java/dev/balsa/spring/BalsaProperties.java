@@ -24,6 +24,7 @@ import org.springframework.util.unit.DataSize;
  * @param members Founding members, each as id=host:port, or a map from id to host:port; the same
  *     text on all of them.
  * @param clusterToken Distinguishes clusters that have the same founding members.
+ * @param restoreFrom Backup file from which an empty founding member is restored as it starts.
  * @param preset Whether to turn on what a new service should use: strict mode, repair, all founders
  *     for the first election, an apply pool and the periodic state check.
  * @param requireAllFounders Whether a group's first election needs all its founders.
@@ -45,6 +46,7 @@ record BalsaProperties(
     @Nullable String dataDir,
     @DefaultValue List<String> members,
     @Nullable String clusterToken,
+    @Nullable String restoreFrom,
     @DefaultValue("false") boolean preset,
     @DefaultValue("false") boolean requireAllFounders,
     @DefaultValue List<String> join,
@@ -60,6 +62,7 @@ record BalsaProperties(
   BalsaProperties {
     dataDir = stripped(dataDir);
     clusterToken = stripped(clusterToken);
+    restoreFrom = PropertySyntax.unquoted(restoreFrom);
     members = PropertySyntax.addresses(members);
     join = PropertySyntax.addresses(join);
   }

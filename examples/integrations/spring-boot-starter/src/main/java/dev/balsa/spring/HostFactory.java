@@ -89,7 +89,7 @@ final class HostFactory {
     founders.addresses().values().forEach(address -> requireDialable(addressProperty, address));
     properties.join().forEach(address -> requireDialable("balsa.join", address));
     String token = Objects.toString(properties.clusterToken(), "");
-    boolean isRestoring = false;
+    boolean isRestoring = properties.restoreFrom() != null;
     seeds =
         self == null
             ? properties.join()
@@ -169,6 +169,15 @@ final class HostFactory {
   private void requireDialable(String property, String address) {
     String problem = transport.problemOf(address);
     require(problem == null, property, "'" + address + "': " + problem);
+  }
+
+  /** A member that joins gets its state from the cluster. */
+  void restoreIfAsked(boolean isSharded) {
+    String source = properties.restoreFrom();
+    if (source != null && seeds.isEmpty()) {
+      String token = Objects.toString(properties.clusterToken(), "");
+      new StartupRestore(source, token, directory, isSharded).run(host, log);
+    }
   }
 
   RaftHost start() throws IOException {

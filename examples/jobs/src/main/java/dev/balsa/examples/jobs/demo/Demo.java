@@ -22,6 +22,7 @@ import org.springframework.util.Assert;
 
 /**
  * Works through the remote client while hosts are killed and a shard moves, and checks every job.
+ * Then restores a backup into a new cluster, and checks them again.
  */
 @NullMarked
 public final class Demo {
@@ -29,7 +30,7 @@ public final class Demo {
   private static final int WORKERS_PER_SHARD = 2;
 
   private final Hosts hosts;
-  private final RemoteClient<Command, Result, State, Long> client;
+  private volatile RemoteClient<Command, Result, State, Long> client;
   private final List<Shard> shards = List.of(new Shard(1, new Tally()), new Shard(2, new Tally()));
   private final List<FutureTask<Boolean>> workers = new ArrayList<>();
   private final AtomicLong retaken = new AtomicLong();
@@ -39,11 +40,15 @@ public final class Demo {
 
   private Demo(Hosts hosts) {
     this.hosts = hosts;
-    // Its only address is that of the first host to be killed.
-    client = RemoteClient.builder(hosts.remote(1)).timeout(PATIENCE).build(Jobs.PROTOCOL);
+    client = connect(hosts);
   }
 
-  /** Exits with 0 if every job completed exactly once, and otherwise with 1. */
+  private static RemoteClient<Command, Result, State, Long> connect(Hosts hosts) {
+    // Its only address is that of the first host to be killed.
+    return RemoteClient.builder(hosts.remote(1)).timeout(PATIENCE).build(Jobs.PROTOCOL);
+  }
+
+  /** Exits with 0 if every job completed exactly once and was restored, and otherwise with 1. */
   public static void main(String[] args) throws IOException {
     Hosts hosts = new Hosts();
     Runtime.getRuntime().addShutdownHook(new Thread(hosts::close));
@@ -94,6 +99,35 @@ public final class Demo {
             + " jobs completed exactly once, "
             + retaken
             + " of them after a lease expired");
+    restoreFromBackup();
+  }
+
+  private void restoreFromBackup() throws Exception {
+    for (Shard shard : shards) {
+      call(shard, new Submit("left waiting"));
+    }
+    admin("backup jobs.tar");
+    client.close();
+    hosts.destroyAll();
+    System.out.println("killed all hosts and deleted their directories; restoring two new ones");
+    hosts.startFrom("jobs.tar", 1);
+    hosts.startFrom("jobs.tar", 2);
+    await("the restored hosts", () -> hosts.isReady(1) && hosts.isReady(2));
+    client = connect(hosts);
+    for (Shard shard : shards) {
+      shard.tally().check(count(shard, State.DONE));
+      Assert.state(
+          call(shard, new Take(PATIENCE)) instanceof Job job
+              && job.payload().equals("left waiting"),
+          "the waiting job was not restored");
+    }
+    for (int id = 1; id <= 2; id++) {
+      hosts.kill(id);
+      for (Shard shard : shards) {
+        shard.tally().check(hosts.completedJobs(id, shard.id()));
+      }
+    }
+    System.out.println("OK: each restored host has all " + completed() + " jobs");
   }
 
   /** A worker whose lease has expired cannot complete the job that another now holds. */

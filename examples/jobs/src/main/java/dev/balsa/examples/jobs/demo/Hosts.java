@@ -9,6 +9,11 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +21,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.util.Assert;
 import org.springframework.util.FileSystemUtils;
 
 /**
@@ -67,18 +74,63 @@ final class Hosts {
 
   void start(int id) throws IOException {
     String founders = "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3);
-    java(
-        "host-" + id,
-        List.of(
-            JobsApplication.class.getName(),
-            "--balsa.id=" + id,
-            "--balsa.data-dir=" + directory.resolve("host-" + id),
-            "--balsa.members=" + (id <= 3 ? founders : ""),
-            "--balsa.join=" + (id <= 3 ? "" : peer(2) + "," + peer(3)),
-            "--balsa.peer.bind=" + peer(id),
-            "--balsa.remote.bind=" + remote(id),
-            "--balsa.wal.segment-bytes=1MB",
-            "--server.port=" + httpPort(id)));
+    launch(
+        id,
+        "--balsa.members=" + (id <= 3 ? founders : ""),
+        "--balsa.join=" + (id <= 3 ? "" : peer(2) + "," + peer(3)));
+  }
+
+  /** Starts host 1 or 2 of a new cluster that has only these two. */
+  void startFrom(String backup, int id) throws IOException {
+    launch(
+        id,
+        "--balsa.members=1=" + peer(1) + ",2=" + peer(2),
+        "--balsa.cluster-token=restored",
+        "--balsa.restore-from=" + backup);
+  }
+
+  private void launch(int id, String... properties) throws IOException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                JobsApplication.class.getName(),
+                "--balsa.id=" + id,
+                "--balsa.data-dir=" + dataDirectory(id),
+                "--balsa.peer.bind=" + peer(id),
+                "--balsa.remote.bind=" + remote(id),
+                "--balsa.wal.segment-bytes=1MB",
+                "--server.port=" + httpPort(id)));
+    arguments.addAll(List.of(properties));
+    java("host-" + id, arguments);
+  }
+
+  private Path dataDirectory(int id) {
+    return directory.resolve("host-" + id);
+  }
+
+  /** Kills all hosts, and deletes their data. */
+  void destroyAll() throws IOException {
+    for (int id = 1; id <= 4; id++) {
+      kill(id);
+      Assert.state(FileSystemUtils.deleteRecursively(dataDirectory(id)), "a host had no data");
+    }
+  }
+
+  /** The payloads of the completed jobs in a host's database of this shard. */
+  List<String> completedJobs(int id, long shard) throws IOException, SQLException {
+    Path file;
+    try (Stream<Path> files = Files.walk(dataDirectory(id).resolve("machines/group-" + shard))) {
+      file = files.filter(each -> each.endsWith("state.sqlite")).findAny().orElseThrow();
+    }
+    List<String> payloads = new ArrayList<>();
+    try (Connection database = DriverManager.getConnection("jdbc:sqlite:" + file.toUri());
+        Statement query = database.createStatement();
+        ResultSet rows = query.executeQuery("SELECT payload FROM jobs WHERE state = 'DONE'")) {
+      while (rows.next()) {
+        payloads.add(rows.getString(1));
+      }
+    }
+    return payloads;
   }
 
   /** Asks the readiness probe. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.jobs.demo;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -39,5 +40,13 @@ final class Tally {
     Assert.state(
         stored == completions.size(),
         completions.size() + " jobs were submitted, but " + stored + " are done");
+  }
+
+  /** Throws unless these are the submitted jobs, each once. */
+  synchronized void check(List<String> stored) {
+    completions
+        .keySet()
+        .forEach(payload -> Assert.state(stored.contains(payload), payload + " is missing"));
+    check(stored.size());
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code bin/jobs} on the packaged jars. */
 @Tag("e2e")
-@Timeout(600)
+@Timeout(900)
 class ScriptTest {
   @TempDir Path temporary;
   @TempDir Path logs;
@@ -53,7 +53,8 @@ class ScriptTest {
         ". ../kv/bin/lib.sh; balsa_is_in_use target/run || balsa_take examples/jobs");
 
     assertThat(run(0, "bin/jobs", "demo"))
-        .contains("killed host 1", "balsa-admin move", "killed host 2", "completed exactly once");
+        .contains("killed host 1", "balsa-admin move", "killed host 2", "completed exactly once")
+        .contains("balsa-admin backup", "deleted their directories", "each restored host has all");
   }
 
   @Test

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.remote.proto.BackupsGrpc.BackupsBlockingV2Stub;
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.RestoreChunk;
+import io.grpc.StatusException;
+import io.grpc.stub.BlockingClientCall;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+
+/** Sends one shard of a backup to a host, as fast as that takes it. */
+@NullMarked
+final class ShardUpload extends OutputStream {
+  private static final int CHUNK_BYTES = 60 << 10;
+
+  /** More than a file's tar headers, padding and checksum take. */
+  private static final long BYTES_PER_FILE = 4 << 10;
+
+  private final BlockingClientCall<RestoreChunk, Empty> call;
+
+  private ShardUpload(BlockingClientCall<RestoreChunk, Empty> call) {
+    this.call = call;
+  }
+
+  /** Returns when the shard serves on that host. */
+  static void restore(
+      BackupsBlockingV2Stub host,
+      Backup backup,
+      long shard,
+      Set<Long> stoppedHosts,
+      ProgressBar bar)
+      throws IOException, InterruptedException {
+    BackupPart part = backup.part(shard);
+    BlockingClientCall<RestoreChunk, Empty> call = host.restoreShard();
+    try {
+      ShardUpload upload = new ShardUpload(call);
+      upload.send(
+          RestoreChunk.newBuilder()
+              .setShard(shard)
+              .setMaxBytes(part.bytes() + (part.files() + 4) * BYTES_PER_FILE)
+              .addAllStoppedHosts(stoppedHosts));
+      backup.extract(shard, upload);
+      call.halfClose();
+      bar.show("the host is restoring shard " + shard);
+      if (call.read() == null) {
+        throw new AdminException("the host has sent no answer", true, false);
+      }
+    } catch (StatusException e) {
+      throw AdminException.of(e);
+    } finally {
+      call.cancel("the tool has stopped sending", null);
+    }
+  }
+
+  private void send(RestoreChunk.Builder chunk) throws IOException {
+    try {
+      if (!call.write(chunk.build())) {
+        throw new AdminException("the host has ended the call early");
+      }
+    } catch (StatusException e) {
+      // A host changes nothing before the backup has ended.
+      AdminException failure = AdminException.of(e);
+      throw new AdminException(String.valueOf(failure.getMessage()), false, failure.isRetryable);
+    } catch (InterruptedException e) {
+      throw new InterruptedIOException("interrupted");
+    }
+  }
+
+  @Override
+  public void write(int value) throws IOException {
+    write(new byte[] {(byte) value}, 0, 1);
+  }
+
+  @Override
+  public void write(byte[] bytes, int offset, int length) throws IOException {
+    for (int done = 0; done < length; done += CHUNK_BYTES) {
+      int count = Math.min(CHUNK_BYTES, length - done);
+      send(RestoreChunk.newBuilder().setData(ByteString.copyFrom(bytes, offset + done, count)));
+    }
+  }
+}

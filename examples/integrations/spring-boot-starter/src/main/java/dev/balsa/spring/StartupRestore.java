@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static dev.balsa.spring.PropertyException.require;
+
+import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupInfo;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.LogDirectory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out {@code balsa.restore-from}. A note in the data directory records a finished restore,
+ * so that the property can stay while the file is removed. Without the note the library decides: it
+ * accepts this same restore, and refuses any other data.
+ */
+@NullMarked
+record StartupRestore(String source, String token, Path dataDirectory, boolean isSharded) {
+  private static final Logger LOG = LoggerFactory.getLogger(StartupRestore.class);
+  private static final String PROPERTY = "balsa.restore-from";
+
+  void run(RaftHostBuilder host, LogDirectory log) {
+    try {
+      Path note = dataDirectory.resolve("restored-from");
+      if (log.isFormatted()
+          && Files.exists(note)
+          && Arrays.equals(Files.readAllBytes(note), noteOf(log))
+          && !log.peek().isUnused()) {
+        LOG.info("{} is restored already; remove {}", source, PROPERTY);
+        return;
+      }
+      restore(host);
+      Files.write(
+          note,
+          noteOf(log),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new PropertyException(PROPERTY, e);
+    }
+  }
+
+  /** With the cluster id, a note that has outlived its log does not count for the next one. */
+  private byte[] noteOf(LogDirectory log) throws IOException {
+    return "file=%s\ntoken=%s\ncluster=%x\n"
+        .formatted(source, token, log.peek().clusterId())
+        .getBytes(StandardCharsets.UTF_8);
+  }
+
+  private void restore(RaftHostBuilder host) throws IOException {
+    Path file = Path.of(source);
+    require(
+        Files.exists(file),
+        PROPERTY,
+        file.toAbsolutePath() + " does not exist; copy the backup there, or remove this property");
+    LOG.info("restoring {}", source);
+    Backup backup = Backup.open(file);
+    BackupInfo info = backup.info();
+    // Otherwise the service would start empty beside the restored groups.
+    require(
+        isSharded ? info.isSharded() : info.parts().size() == 1 && info.part(1).isPresent(),
+        PROPERTY,
+        "%s holds %s, but this service needs %s; use a backup of the whole service"
+            .formatted(
+                source,
+                info.isSharded() ? "shards" : "group " + info.parts().get(0).group(),
+                isSharded ? "a catalog with its shards" : "group 1 alone"));
+    var unused = isSharded ? Shards.restore(host, backup) : host.restore(backup);
+    LOG.info("restored {}, taken at {}", source, info.parts().get(0).takenAt());
+  }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.FreePorts;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+
+class RestoreTest extends Applications {
+  static class WithShards extends Bare {
+    @Bean
+    ShardedService<Long, Long, Total> service() {
+      return ShardedService.of(Codec.LONG, shard -> new Total());
+    }
+  }
+
+  @SuppressWarnings("unchecked")
+  private static long add(ConfigurableApplicationContext context, String key, long amount)
+      throws Exception {
+    await(() -> isReady(context));
+    TypedClient<Long, Long> client = context.getBean(TypedClient.class);
+    return client.proposeOnce(key, amount).get().value();
+  }
+
+  @Test
+  void restoresOnceAndOnlyIntoAnEmptyDirectory() throws Exception {
+    Path file = directory.resolve("backup.tar");
+    String from = "balsa.restore-from=" + file;
+    try (var old = start(OneGroup.class)) {
+      add(old, "first", 5);
+      old.getBean(RaftNode.class).backup(BackupWriter.to(file));
+    }
+    assertRefused(OneGroup.class, "the data directory holds the data of member 1", from);
+
+    String target = "balsa.data-dir=" + directory.resolve("new");
+    byte[] whole = Files.readAllBytes(file);
+    Path cut = Files.write(directory.resolve("cut.tar"), Arrays.copyOf(whole, whole.length / 2));
+    assertRefused(OneGroup.class, "balsa.restore-from: ", target, "balsa.restore-from=" + cut);
+    assertRefused(OneGroup.class, "does not exist", target, from + ".missing");
+    assertRefused(WithShards.class, "needs a catalog with its shards", target, from);
+    assertThat(directory.resolve("new")).isEmptyDirectory();
+
+    String members = "balsa.members=1=" + FreePorts.address();
+    try (var restored = start(OneGroup.class, target, members, from)) {
+      assertThat(add(restored, "first", 5)).isEqualTo(5);
+      assertThat(add(restored, "second", 2)).isEqualTo(7);
+    }
+    assertRefused(OneGroup.class, "holds the data", target, members, from, "balsa.cluster-token=b");
+    Files.delete(file);
+    assertThat(add(start(OneGroup.class, target, members, from), "third", 1)).isEqualTo(8);
+  }
+}
