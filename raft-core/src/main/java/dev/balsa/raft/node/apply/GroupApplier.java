@@ -136,6 +136,12 @@ public final class GroupApplier<R> {
         .flatMap(MachineControl::transactions)
         .ifPresent(
             open -> transaction = new OpenTransaction(context, health, open, this::onCommitFailed));
+    durable.commitWith(this::commit);
+  }
+
+  /** Commits the database's open transaction, if any. Returns false if that has failed. */
+  public boolean commit() {
+    return transaction == null || transaction.commit();
   }
 
   /** The part that commits an idle database's transaction; null if the group needs none. */
@@ -548,9 +554,7 @@ public final class GroupApplier<R> {
     if (durable != null) {
       health.runClose(
           () -> {
-            if (transaction != null) {
-              transaction.commit();
-            }
+            commit();
             durable.close();
           });
     }
@@ -604,7 +608,8 @@ public final class GroupApplier<R> {
       return;
     }
     // A query may use the database's files or another connection, which show only commits.
-    if (transaction != null && !transaction.commit()) {
+    // The commit for an earlier batch of reads may have failed, and lost answered commands.
+    if (transaction != null && (!commit() || isFenced() || health.hasFailed())) {
       batch.serve(applied, () -> new Refusal(Refusal.Reason.RESTORING, 0, NOT_COMMITTED));
       return;
     }

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +108,7 @@ public final class DurableMachine {
   private final Installer installer;
   private volatile @Nullable Exception installFailure;
   private volatile Consumer<IOException> onTransientFailure = failure -> {};
+  private BooleanSupplier commit = () -> true;
 
   /**
    * Does not open the machine yet.
@@ -135,6 +137,11 @@ public final class DurableMachine {
   /** Sets what is called, on any thread, when the machine reports a failure that can pass. */
   public void onTransientFailure(Consumer<IOException> handler) {
     onTransientFailure = handler;
+  }
+
+  /** Sets what commits an open transaction, and returns false if it has lost it. */
+  public void commitWith(BooleanSupplier commit) {
+    this.commit = commit;
   }
 
   private void onReported(IOException failure) {
@@ -226,6 +233,11 @@ public final class DurableMachine {
     }
     if (isInBatch || !health.suspension().isStateIntact()) {
       throw new IOException("this replica has stopped applying");
+    }
+    // Left to the machine, a failed commit would look like a failed flush, and the next batch would
+    // follow a lost transaction. And a checkpoint without it would split the replicas.
+    if (!commit.getAsBoolean()) {
+      throw new IOException("the database has failed to commit");
     }
   }
 

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,7 @@ public final class LeaderTerm implements GroupPart {
 
   private final GroupHandle group;
   private final NodeListener listener;
+  private final BooleanSupplier commit;
 
   /** The term that this member leads, once its first entry is on the way to be applied; else 0. */
   private volatile long leading;
@@ -38,9 +40,11 @@ public final class LeaderTerm implements GroupPart {
   private boolean isInReady;
   private boolean isAborted;
 
-  public LeaderTerm(GroupHandle group, NodeListener listener) {
+  /** {@code commit} ends a database's open transaction, and returns false if it has lost it. */
+  public LeaderTerm(GroupHandle group, NodeListener listener, BooleanSupplier commit) {
     this.group = group;
     this.listener = listener;
+    this.commit = commit;
   }
 
   /** The term in which this member is a ready leader, or 0. For any thread. */
@@ -95,6 +99,10 @@ public final class LeaderTerm implements GroupPart {
   }
 
   private void callReady(long term) {
+    // The callback may read the state machine.
+    if (!commit.getAsBoolean()) {
+      return;
+    }
     synchronized (this) {
       // After a failure the first entry may not have been applied.
       if (leading != term || announced == term || isAborted || !canServe()) {

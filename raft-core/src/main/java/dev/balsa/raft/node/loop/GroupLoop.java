@@ -172,7 +172,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     ColdReads coldReads = new ColdReads(context, this, core, retries, this::checkEntries);
     this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, this);
     this.firstElection = host.pacer().new Ticket(this, core, clock);
-    this.leaderTerm = new LeaderTerm(this, context.listener);
+    this.leaderTerm = new LeaderTerm(this, context.listener, applier::commit);
     this.placement =
         new LeaderPlacement(
             context,
