@@ -13,6 +13,7 @@ import dev.balsa.remote.proto.Response;
 import dev.balsa.remote.proto.ResponseBatch;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -29,10 +30,10 @@ final class DataService extends DataGrpc.DataImplBase {
    */
   static final int REQUEST_BYTES = 1536;
 
-  private static final int SMALL_PAYLOAD_BYTES = 256;
+  /** How long one connection's queue of queries may keep other connections waiting. */
+  static final Duration QUERY_SLICE = Duration.ofSeconds(1);
 
-  /** A running request exists as bytes, decoded, and as a log entry. */
-  private static final int COPIES = 3;
+  private static final int SMALL_PAYLOAD_BYTES = 256;
 
   final int maxMessageBytes;
   final LocalGroups groups;
@@ -61,7 +62,7 @@ final class DataService extends DataGrpc.DataImplBase {
       return;
     }
     run(
-        call.connection,
+        call,
         Access.caller(),
         request,
         System.nanoTime(),
@@ -95,18 +96,22 @@ final class DataService extends DataGrpc.DataImplBase {
    * on any thread, which then owns the exchange's charge.
    */
   void run(
-      ServerConnection from,
+      MeteredCall<?, ?> call,
       Caller caller,
       Request request,
       long startNanos,
       Consumer<Exchange> done) {
-    Exchange exchange = new Exchange(from, request, startNanos, done);
+    ServerConnection from = call.connection;
+    Exchange exchange = new Exchange(call, request, startNanos, done);
     (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
     int size = request.getSerializedSize();
-    long requestBytes = size > SMALL_PAYLOAD_BYTES ? (long) COPIES * size : 0;
+    long requestBytes = size > SMALL_PAYLOAD_BYTES ? (long) MemoryBudget.COPIES * size : 0;
+    // Before the server's count, so that this request never looks like another connection's.
+    from.requests.incrementAndGet();
     try {
       admit(from.account, caller, request, requestBytes);
     } catch (RemoteRefusedException e) {
+      from.requests.decrementAndGet();
       exchange.failure = Failures.of(e);
       done.accept(exchange);
       return;
@@ -133,7 +138,7 @@ final class DataService extends DataGrpc.DataImplBase {
           "TOO_LARGE", Failures.tooLarge("request", payload, maxMessageBytes));
     }
     inFlight.enter();
-    if (bytes > 0 && !account.tryCharge(bytes)) {
+    if (bytes > 0 && !account.tryStart(bytes)) {
       inFlight.leave();
       throw new RemoteRefusedException("OVERLOADED", account.shortage("the request", bytes));
     }
@@ -145,7 +150,9 @@ final class DataService extends DataGrpc.DataImplBase {
     /** What the connection's account holds for this exchange until the response is written. */
     long chargedBytes = REQUEST_BYTES;
 
+    private final MeteredCall<?, ?> call;
     private final ServerConnection from;
+    private final long queryNanosAtStart;
     private final long id;
     private final long startNanos;
     private final boolean isQuery;
@@ -157,8 +164,10 @@ final class DataService extends DataGrpc.DataImplBase {
     private @Nullable Failure failure;
 
     private Exchange(
-        ServerConnection from, Request request, long startNanos, Consumer<Exchange> done) {
-      this.from = from;
+        MeteredCall<?, ?> call, Request request, long startNanos, Consumer<Exchange> done) {
+      this.call = call;
+      this.from = call.connection;
+      this.queryNanosAtStart = from.queryNanos.get();
       this.done = done;
       this.id = request.getId();
       this.startNanos = startNanos;
@@ -169,13 +178,14 @@ final class DataService extends DataGrpc.DataImplBase {
     /** Ends an admitted request. */
     @Override
     public void accept(TypedCalls.@Nullable Reply result, @Nullable Throwable thrown) {
-      from.account.release(requestBytes);
+      from.account.finish(requestBytes);
       if (thrown == null) {
         reply = result;
       } else {
         failure = Failures.of(thrown);
       }
       inFlight.leave();
+      from.requests.decrementAndGet();
       done.accept(this);
     }
 
@@ -184,9 +194,30 @@ final class DataService extends DataGrpc.DataImplBase {
       return access.onBehalfOf(Objects.requireNonNull(from.caller), node, client);
     }
 
-    /** Saves the apply thread from computing answer after answer that would be dropped. */
     @Override
-    public void checkSpace() {
+    public void beforeQuery() {
+      if (call.isEnded()) {
+        throw new RemoteRefusedException("UNREACHABLE", "the client has cancelled the call");
+      }
+      // The apply thread works in order, so a client that reads promptly could occupy it for
+      // minutes within its memory. The retry goes to the end of the queue.
+      if (from.queryNanos.get() - queryNanosAtStart > QUERY_SLICE.toNanos()
+          && inFlight.count() > from.requests.get()) {
+        throw new RemoteRefusedException(
+            "OVERLOADED",
+            "this connection's earlier queries have run for over %s ms, and other clients wait; retry, and send fewer at once"
+                .formatted(QUERY_SLICE.toMillis()));
+      }
+      checkSpace();
+    }
+
+    @Override
+    public void afterQuery(long elapsedNanos) {
+      from.queryNanos.addAndGet(elapsedNanos);
+    }
+
+    /** Saves the apply thread from computing answer after answer that would be dropped. */
+    private void checkSpace() {
       long expected = from.droppedAnswerBytes;
       if (expected > 0) {
         if (!from.account.tryCharge(expected)) {

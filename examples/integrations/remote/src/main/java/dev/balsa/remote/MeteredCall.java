@@ -63,7 +63,7 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   private long reserved;
   private long unsent;
   private boolean isClosed;
-  private boolean isEnded;
+  private volatile boolean isEnded;
 
   @SuppressWarnings("unchecked") // a call has no method that takes or returns a request
   private MeteredCall(ServerCall<InputStream, O> call, RequestReader<I> reader) {
@@ -183,16 +183,21 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   private @Nullable I parse(InputStream message) {
     long charged = Objects.requireNonNullElse(arrived.poll(), 0L);
     connection.onMoved(charged);
-    release(charged);
     try {
       byte[] bytes = reader.read(message);
       // A single request stays until its call ends. A pipeline charges its requests itself.
-      return reader.isStream || tryHold("the request", reader.heapBytes(bytes))
-          ? reader.parse(bytes)
-          : null;
+      long kept = reader.isStream ? 0 : reader.heapBytes(bytes);
+      // Only the difference: a request that has arrived must not compete for its memory again.
+      if (kept > charged && !tryHold("the request", kept - charged)) {
+        return null;
+      }
+      charged = Math.max(0, charged - kept);
+      return reader.parse(bytes);
     } catch (RemoteRefusedException e) {
       refuse(Failures.of(e));
       return null;
+    } finally {
+      release(charged);
     }
   }
 
@@ -290,6 +295,11 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   /** What only the client can free. A unary call that is running waits for the server. */
   synchronized long bytesWaitingForClient() {
     return isUnary && isHalfClosed && !isClosed ? 0 : held;
+  }
+
+  /** Whether the stream has closed, so that no response can reach the client. */
+  boolean isEnded() {
+    return isEnded;
   }
 
   /** The stream has closed, and gRPC has dropped its buffers. */

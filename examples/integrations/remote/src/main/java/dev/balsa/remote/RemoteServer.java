@@ -288,14 +288,15 @@ public final class RemoteServer implements AutoCloseable {
       if (memoryBytes == 0) {
         // The maximum is Long.MAX_VALUE if the heap has no limit.
         return new MemoryBudget(
-            Math.max(minimum, Math.min(Runtime.getRuntime().maxMemory() / 4, 1L << 40)));
+            Math.max(minimum, Math.min(Runtime.getRuntime().maxMemory() / 4, 1L << 40)),
+            maxMessageBytes);
       }
       if (memoryBytes < minimum) {
         throw new IllegalArgumentException(
             "memoryBytes must be at least %s for maxMessageBytes=%s, but is %s; raise it, or lower maxMessageBytes"
                 .formatted(minimum, maxMessageBytes, memoryBytes));
       }
-      return new MemoryBudget(memoryBytes);
+      return new MemoryBudget(memoryBytes, maxMessageBytes);
     }
 
     /**

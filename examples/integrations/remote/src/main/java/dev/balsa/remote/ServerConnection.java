@@ -22,6 +22,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +53,12 @@ final class ServerConnection extends Http2FrameListenerDecorator {
 
   /** The size of an answer that did not fit, within the last second. For any thread. */
   volatile int droppedAnswerBytes;
+
+  /** Its commands and queries in flight. For any thread. */
+  final AtomicInteger requests = new AtomicInteger();
+
+  /** How long its queries have run, in total. For any thread. */
+  final AtomicLong queryNanos = new AtomicLong();
 
   /** Known from the first call on. HTTP/2 forbids a renegotiation that could change it. */
   @Nullable Caller caller;

@@ -87,7 +87,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     unanswered += batch.getRequestsCount();
     long nowNanos = System.nanoTime();
     for (Request request : batch.getRequestsList()) {
-      service.run(connection, caller, request, nowNanos, onDone);
+      service.run(call, caller, request, nowNanos, onDone);
     }
     flushSoon();
   }

@@ -53,8 +53,10 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
    * apply thread could produce many before another thread encodes one.
    */
   interface Output {
-    /** Refuses a query whose answer is unlikely to fit. */
-    void checkSpace();
+    /** Refuses a query that should not run after all. */
+    void beforeQuery();
+
+    void afterQuery(long elapsedNanos);
 
     /** The client that proposes for the request's caller. */
     <X, Y> TypedClient<X, Y> forCaller(RaftNode<?> node, TypedClient<X, Y> client);
@@ -139,12 +141,15 @@ record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     Q query = queries.decode(request.getQuery().toByteArray(), "QUERY_FAILED");
     Supplier<Reply> read =
         () -> {
-          output.checkSpace();
+          output.beforeQuery();
+          long startNanos = System.nanoTime();
           try {
             encode(protocol.answers(), handler.answer(replica.machine(), query), version, output);
             return () -> from(replica.node());
           } catch (Exception | StackOverflowError e) {
             throw new RemoteRefusedException("QUERY_FAILED", e.toString());
+          } finally {
+            output.afterQuery(System.nanoTime() - startNanos);
           }
         };
     return request.hasMinIndex()

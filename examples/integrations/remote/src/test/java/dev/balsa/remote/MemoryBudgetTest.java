@@ -23,6 +23,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +47,12 @@ class MemoryBudgetTest extends RemoteFixture {
   private static final Request LARGE_QUERY =
       Request.newBuilder().setQuery(add(MIB - 4).getCommand()).build();
 
+  private static final Request SMALL_QUERY =
+      Request.newBuilder().setQuery(add(1).getCommand()).build();
+
   private final AtomicLong peak = new AtomicLong();
   private final List<AutoCloseable> clients = new ArrayList<>();
+  private volatile Runnable onQuery = () -> {};
   private TestCluster.Host host;
   private RemoteServer server;
 
@@ -63,6 +68,7 @@ class MemoryBudgetTest extends RemoteFixture {
                     host.machine,
                     (machine, size) -> {
                       used();
+                      onQuery.run();
                       return new byte[size.intValue()];
                     })
                 .bind(host.address)
@@ -162,7 +168,7 @@ class MemoryBudgetTest extends RemoteFixture {
     for (int i = 0; i < 20; i++) {
       announceUploads(1, MIB / 2);
     }
-    TestCluster.await(() -> used() > BUDGET * 3 / 4);
+    TestCluster.await(() -> used() > BUDGET - 5 * MIB); // no large answer fits
     var other = javaClient();
     assertThat(other.query(10L).get()).hasSize(10);
     assertThat(other.query(MIB - 4L).get().length).isEqualTo(MIB - 4);
@@ -178,6 +184,98 @@ class MemoryBudgetTest extends RemoteFixture {
   }
 
   @Test
+  void bufferedUploadsLeaveMemoryForOneToRun() throws Exception {
+    ByteString padding = ByteString.copyFrom(new byte[MIB - 64]);
+    byte[] request = SMALL_QUERY.toBuilder().setCommandRecords(padding).build().toByteArray();
+    var ran = new CompletableFuture<Boolean>();
+    onQuery = () -> ran.complete(true);
+    Socket socket = announceUploads(20, request.length);
+    TestCluster.await(() -> metric(server, "overloaded") + used() / MIB == 20);
+    long refused = metric(server, "overloaded");
+    assertThat(refused).isPositive();
+    for (int at = 0; at < request.length; at += 16 << 10) {
+      int end = Math.min(request.length, at + (16 << 10));
+      int flags = end == request.length ? 1 : 0;
+      socket.getOutputStream().write(frame(0, flags, 1, Arrays.copyOfRange(request, at, end)));
+    }
+    TestCluster.await(() -> ran.isDone() || metric(server, "overloaded") > refused);
+    assertThat(ran).isDone();
+  }
+
+  @Test
+  void uploadsOfManyConnectionsLeaveMemoryForOneToRun() {
+    int bytes = 4 * MIB;
+    for (long capacity = MemoryBudget.minimum(bytes); capacity < 1024 * MIB; capacity += MIB / 2) {
+      var budget = new MemoryBudget(capacity, bytes);
+      List<MemoryBudget.Account> uploads = new ArrayList<>();
+      for (var next = budget.newAccount(); next.tryChargeInput(bytes); next = budget.newAccount()) {
+        uploads.add(next);
+      }
+      var last = uploads.get(uploads.size() - 1);
+      assertThat(last.tryChargeInput(bytes / 128)).as("its frames").isTrue();
+      assertThat(last.tryStart(3L * bytes)).isTrue();
+      assertThat(budget.usedBytes()).isLessThanOrEqualTo(capacity - capacity / 16);
+      assertThat(uploads.get(0).tryStart(3L * bytes)).isFalse();
+      last.finish(3L * bytes);
+      assertThat(uploads.get(0).tryStart(3L * bytes)).isTrue();
+    }
+  }
+
+  @Test
+  void queriesOfAClientThatHasLeftDoNotRun() throws Exception {
+    var gate = new CompletableFuture<Boolean>();
+    var runs = new AtomicLong();
+    onQuery =
+        () -> {
+          runs.incrementAndGet();
+          gate.join();
+        };
+    try {
+      ManagedChannel channel = connect();
+      DataGrpc.newBlockingV2Stub(channel).pipeline().write(batch(100, SMALL_QUERY));
+      TestCluster.await(() -> runs.get() == 1 && metric(server, "requests_in_flight") == 100);
+      channel.shutdownNow();
+      TestCluster.await(() -> used() == 100 * DataService.REQUEST_BYTES);
+    } finally {
+      gate.complete(true);
+    }
+    TestCluster.await(() -> metric(server, "requests_in_flight") == 0);
+    assertThat(runs).hasValue(1);
+  }
+
+  @Test
+  void longQueueOfQueriesIsRefusedOnlyWhileAnotherClientWaits() throws Exception {
+    var pipeline = DataGrpc.newBlockingV2Stub(connect()).pipeline();
+    var other = javaClient();
+    for (boolean isAlone : List.of(true, false)) {
+      var gate = new CompletableFuture<Boolean>();
+      var started = new CompletableFuture<Boolean>();
+      onQuery =
+          () -> {
+            started.complete(true);
+            gate.join();
+          };
+      try {
+        pipeline.write(batch(10, SMALL_QUERY));
+        started.get();
+        var waiting = isAlone ? CompletableFuture.completedFuture(new byte[1]) : other.query(1L);
+        TestCluster.await(() -> metric(server, "requests_in_flight") >= (isAlone ? 10 : 11));
+        Thread.sleep(DataService.QUERY_SLICE.toMillis() + 1);
+        gate.complete(true);
+        assertThat(waiting.get()).hasSize(1);
+      } finally {
+        gate.complete(true);
+      }
+      List<String> failures = new ArrayList<>();
+      while (failures.size() < 10) {
+        pipeline.read().getResponsesList().forEach(r -> failures.add(r.getFailure().getReason()));
+      }
+      assertThat(failures).containsOnly("", isAlone ? "" : "OVERLOADED");
+      assertThat(failures).filteredOn(String::isEmpty).hasSize(isAlone ? 10 : 1);
+    }
+  }
+
+  @Test
   void idleStreamsAreCharged() throws Exception {
     for (int i = 0; i < 40; i++) {
       announceUploads(128, 1);
@@ -187,7 +285,7 @@ class MemoryBudgetTest extends RemoteFixture {
   }
 
   /** Starts calls on a new connection, and sends only the length of each one's request. */
-  private void announceUploads(int calls, int bytes) throws IOException {
+  private Socket announceUploads(int calls, int bytes) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     clients.add(socket);
     var out = new DataOutputStream(socket.getOutputStream());
@@ -210,6 +308,7 @@ class MemoryBudgetTest extends RemoteFixture {
       out.write(frame(1, 4, stream, headers.toString().getBytes(StandardCharsets.US_ASCII)));
       out.write(frame(0, 0, stream, ByteBuffer.allocate(5).putInt(1, bytes).array()));
     }
+    return socket;
   }
 
   private static byte[] frame(int type, int flags, int stream, byte[] payload) {
@@ -224,9 +323,10 @@ class MemoryBudgetTest extends RemoteFixture {
   @Test
   void compressedRequestsAreChargedAtTheirFullSize() throws Exception {
     var data = DataGrpc.newFutureStub(connect()).withCompression("gzip");
-    Request padded = add(1).setCommandRecords(ByteString.copyFrom(new byte[MIB])).build();
+    Request padded =
+        SMALL_QUERY.toBuilder().setCommandRecords(ByteString.copyFrom(new byte[MIB])).build();
     var gate = new CompletableFuture<Boolean>();
-    host.machine.onApply = gate::join;
+    onQuery = gate::join;
     try {
       Stream.generate(() -> data.call(padded)).limit(20).forEach(call -> {});
       TestCluster.await(() -> metric(server, "overloaded") >= 17);
