@@ -121,7 +121,7 @@ final class Launch {
       throw new IllegalArgumentException(
           "a restore needs self(...), storage(LogDirectory) and bootstrap(...) before it, and no join(...)");
     }
-    new ClusterRestore(backup, self, directory, machineDirectory, transport)
+    new ClusterRestore(backup, self, directory, machineDirectory, transport, options.repair())
         .run(bootstrap, token, layout);
   }
 

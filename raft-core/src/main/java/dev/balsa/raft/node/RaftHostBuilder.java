@@ -85,7 +85,9 @@ public final class RaftHostBuilder {
    *
    * <p>Do this on every founder, with the same backup, members and token. They determine the
    * cluster id, so any other host is refused. Use a new token for each restore of one backup. A
-   * host that is added or emptied later must {@link #join}.
+   * host that is added later must {@link #join}. So must one that is emptied later, unless it has
+   * {@link #transport} and the {@code repair} option set before this call: it then asks the other
+   * founders, and stays empty for its repair if the restored cluster has already run with it.
    *
    * <p>After an interrupted restore the host does not start until it is repeated. After a finished
    * one, the same call does nothing.

@@ -496,10 +496,12 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> implements Disp
         return cluster.report(new Change.SetEmpty(id, cluster.self(), true));
       }
       // A stored replica need not wait for the catalog to have a quorum. But a replayed placement
-      // must not start one that has moved away since.
+      // must not start one that has moved away since. Nor may a restored catalog that has had no
+      // leader here: the host may have been emptied and restored again, and its replica be stale.
       boolean isKnown =
           isCurrent
               || (leftovers.stored.contains(id)
+                  && cluster.members().id().index() > 0
                   && cluster.node().status().appliedIndex() >= storedCommit);
       return isKnown && !isPausing(id) ? start(id, shard) : null;
     }

@@ -3,6 +3,7 @@ package dev.balsa.raft.spi;
 
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -10,9 +11,17 @@ import java.util.TreeMap;
  *
  * @param clusterId the cluster's id
  * @param addresses where the members listen for each other, by their ids, ascending
+ * @param bound the ids among those that a leader has bound to a data directory; empty if the member
+ *     does not report them
  */
-public record Introduction(long clusterId, Map<Long, String> addresses) {
+public record Introduction(long clusterId, Map<Long, String> addresses, Set<Long> bound) {
   public Introduction {
     addresses = Collections.unmodifiableMap(new TreeMap<>(addresses));
+    bound = Set.copyOf(bound);
+  }
+
+  /** An answer that reports no bound ids. */
+  public Introduction(long clusterId, Map<Long, String> addresses) {
+    this(clusterId, addresses, Set.of());
   }
 }

@@ -451,6 +451,11 @@ public interface Transport extends AutoCloseable {
       return Map.of();
     }
 
+    /** Whether a leader has bound this member id to a data directory; for {@link #ask}. */
+    default boolean isBound(long id) {
+      return false;
+    }
+
     /** Where a member listens, this one also if it has left; empty if that is not known. */
     default String addressOf(long id) {
       return addresses().getOrDefault(id, "");

@@ -8,6 +8,7 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
+import java.util.stream.Collectors;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -84,7 +85,8 @@ public final class MemoryTransport implements Transport {
     if (there == null || there.closed) {
       throw new IOException("no answer from " + address);
     }
-    return new Introduction(there.self.clusterId(), there.listener.addresses());
+    var addresses = there.listener.addresses();
+    return new Introduction(there.self.clusterId(), addresses, addresses.keySet().stream().filter(there.listener::isBound).collect(Collectors.toSet()));
   }
 
   /** Reports that this peer has refused a handshake. */

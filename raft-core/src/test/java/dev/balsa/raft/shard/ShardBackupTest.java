@@ -35,7 +35,7 @@ class ShardBackupTest {
   @TempDir Path root;
   private Hosts hosts = new Hosts();
 
-  private record Directory(Hosts hosts, long id) implements LogDirectory {
+  private record Directory(Hosts hosts, long id, long incarnation) implements LogDirectory {
     @Override
     public boolean isFormatted() {
       return hosts.disks.containsKey(id);
@@ -44,7 +44,7 @@ class ShardBackupTest {
     @Override
     public void format(long clusterId, long memberId) {
       hosts.disks.put(
-          id, new MemoryLogEngine(new LogIdentity(clusterId, new MemberId(id, 500 + id), 1)));
+          id, new MemoryLogEngine(new LogIdentity(clusterId, new MemberId(id, incarnation), 1)));
     }
 
     @Override
@@ -79,7 +79,7 @@ class ShardBackupTest {
     for (long id : ids) {
       hosts.addresses.put(id, "new" + id);
       hosts.versions.put(id, backup.part(Shards.CATALOG_GROUP).applicationVersion());
-      Directory directory = new Directory(hosts, id);
+      Directory directory = new Directory(hosts, id, 500 + id);
       Shards.restore(
           RaftHost.builder().self(id).storage(directory).bootstrap(hosts.founders, "new"), backup);
       directory.open();
@@ -150,6 +150,60 @@ class ShardBackupTest {
     restore(backUp(), 1, 2, 3);
     hosts.assertPlaced(6, List.of(1L, 2L, 3L));
     assertThat(hosts.node(hosts.leader()).readyTerm()).isGreaterThan(fencingToken);
+  }
+
+  /** Shard 8 is on host 3 alone. It has 20 in the backup, and 21 when that host is lost. */
+  private Backup restoreAndLoseHost() throws IOException {
+    hosts.begin().await(hosts.on(1).create(8, Set.of(3L)));
+    add(3, 8, 20);
+    Backup backup = backUp();
+    restore(backup, 1, 2, 3);
+    add(3, 8, 1);
+    add(1, SHARD, 5);
+    hosts.crash(3);
+    hosts.disks.remove(3L);
+    return backup;
+  }
+
+  private void startWithSameRestore(Backup backup) throws IOException {
+    Directory directory = new Directory(hosts, 3, 603);
+    Shards.restore(
+        RaftHost.builder()
+            .self(3)
+            .storage(directory)
+            .transport(hosts.network.transport("new3"))
+            .options(options -> options.repair(true))
+            .bootstrap(hosts.founders, "new"),
+        backup);
+    directory.open();
+    hosts.start(3);
+    hosts.run(10_000);
+  }
+
+  @Test
+  void aHostThatIsEmptiedAfterTheRestoreIsRepairedAndNotRestoredAgain() throws IOException {
+    Backup backup = restoreAndLoseHost();
+    startWithSameRestore(backup);
+    hosts.assertPlaced(5, List.of(1L, 2L, 3L));
+    assertThat(hosts.await(hosts.on(1).info(8)).phase()).isEqualTo(ShardInfo.Phase.LOST);
+
+    hosts.await(hosts.on(3).restore(8, backup, Set.of()));
+    hosts.crash(3);
+    startWithSameRestore(backup);
+    assertThat(add(3, 8, 2)).isEqualTo(22);
+  }
+
+  @Test
+  void aHostThatIsRestoredAgainWhileTheOthersAreDownServesNoStaleShard() throws IOException {
+    Backup backup = restoreAndLoseHost();
+    hosts.crash(1);
+    hosts.crash(2);
+    startWithSameRestore(backup);
+    assertThat(hosts.running.get(3L).find(8)).isEmpty();
+
+    hosts.startAll();
+    assertThat(hosts.running.get(3L).find(8)).isEmpty();
+    assertThat(add(1, SHARD, 1)).isEqualTo(6);
   }
 
   @Test

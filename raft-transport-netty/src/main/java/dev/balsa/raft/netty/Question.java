@@ -21,6 +21,7 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import javax.net.ssl.SSLSocket;
 
 /**
@@ -143,9 +144,13 @@ final class Question {
       throw new IOException("it belongs to no cluster itself");
     }
     TreeMap<Long, String> addresses = new TreeMap<>();
+    TreeSet<Long> bound = new TreeSet<>();
     for (Wire.PeerAddress peer : reply.getPeersList()) {
       addresses.put(peer.getId(), peer.getAddress());
+      if (peer.getBound()) {
+        bound.add(peer.getId());
+      }
     }
-    return new Introduction(reply.getClusterId(), addresses);
+    return new Introduction(reply.getClusterId(), addresses, bound);
   }
 }

@@ -16,8 +16,10 @@ import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.durable.RestoredFiles;
+import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupChange;
+import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
@@ -34,6 +36,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes an empty host one of the founders of a cluster that begins with a backup's state. The host
@@ -51,7 +55,10 @@ public record ClusterRestore(
     long self,
     LogDirectory directory,
     @Nullable Path machineRoot,
-    @Nullable Transport transport) {
+    @Nullable Transport transport,
+    boolean mayRepair) {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
   static final String INTERRUPTED =
       "the restore of a backup into this data directory was interrupted; repeat it";
 
@@ -100,10 +107,20 @@ public record ClusterRestore(
         own.put(part.group(), firstSnapshot(part, group.members(), clusterId));
       }
     }
+    boolean isLost = mayRepair && hasRunBefore(founders, clusterId);
     if (!isFormatted) {
       directory.format(clusterId, self);
     }
     try (LogEngine log = directory.open()) {
+      DirectoryState state = log.directoryState();
+      if (isLost && state != null && !state.isRestoring()) {
+        LOG.warn(
+            "member {}: the restored cluster has run with another directory of this member, so {} is out of date. The member starts empty, and is repaired by its peers",
+            MemberId.text(self),
+            backup);
+        log.store(state.replacing(own.keySet()));
+        return;
+      }
       // Started with only some of its groups, the host would found the others again, empty.
       mark(log, true);
       for (long group : List.copyOf(own.keySet())) {
@@ -115,6 +132,26 @@ public record ClusterRestore(
       begin(log, own);
       mark(log, false);
     }
+  }
+
+  /**
+   * Whether this host was emptied after this very restore. With the backup's state it could not be
+   * repaired in a group that has since left it, or of which it is the only voter.
+   */
+  private boolean hasRunBefore(Members founders, long clusterId) {
+    for (Map.Entry<Long, String> founder : founders.addresses().entrySet()) {
+      try {
+        if (transport != null && founder.getKey() != self) {
+          Introduction answer = transport.ask(founder.getValue());
+          if (answer.clusterId() == clusterId && answer.bound().contains(self)) {
+            return true;
+          }
+        }
+      } catch (IOException e) {
+        LOG.debug("founder {} does not answer; it may not have started yet", founder.getKey(), e);
+      }
+    }
+    return false;
   }
 
   /** Whether the directory holds this restore, finished; throws if it holds anything else. */

@@ -247,6 +247,11 @@ public final class PeerGate implements Transport.Listener {
   }
 
   @Override
+  public boolean isBound(long id) {
+    return peers.isBound(id);
+  }
+
+  @Override
   public String addressOf(long id) {
     return peers.addressOf(id);
   }

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongPredicate;
 
 /** The bytes with which each connection begins; {@code raft.proto} draws them. */
 public final class Handshakes {
@@ -124,12 +125,12 @@ public final class Handshakes {
 
   /** The answer to a question. */
   public static ByteBuf introduction(
-      ByteBufAllocator allocator, LogIdentity self, int version, Map<Long, String> addresses) {
+      ByteBufAllocator allocator, LogIdentity self, int version, Map<Long, String> addresses, LongPredicate isBound) {
     // Anyone with a certificate may ask, so it holds only what joining needs.
     Wire.HelloReply.Builder reply = reply(self).clearIncarnation().setVersion(version);
     addresses.forEach(
         (id, address) ->
-            reply.addPeers(Wire.PeerAddress.newBuilder().setId(id).setAddress(address)));
+            reply.addPeers(Wire.PeerAddress.newBuilder().setId(id).setAddress(address).setBound(isBound.test(id))));
     return frame(allocator, reply.build().toByteArray());
   }
 
