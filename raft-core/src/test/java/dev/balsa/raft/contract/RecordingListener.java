@@ -71,6 +71,11 @@ public final class RecordingListener implements Listener {
   }
 
   @Override
+  public boolean isBound(long id) {
+    return id == 2;
+  }
+
+  @Override
   public RefusedHandshake onHandshake(Handshake handshake) {
     handshakes.add(handshake);
     return judge.apply(handshake);

@@ -27,6 +27,7 @@ import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -225,7 +226,7 @@ public abstract class TransportContract {
     Transport asking = create(9, "place-9");
     transports.put(9L, asking);
     Introduction told = asking.ask(address(9, 1, "place-1"));
-    assertThat(told).isEqualTo(new Introduction(CLUSTER, listener(1).addresses));
+    assertThat(told).isEqualTo(new Introduction(CLUSTER, listener(1).addresses, Set.of(2L)));
     assertThat(listener(1).handshakes).isEmpty();
     String nobody = address(9, 2, "place-2");
     assertThatThrownBy(() -> asking.ask(nobody)).isInstanceOf(IOException.class);

@@ -39,6 +39,11 @@ class ForwardingListener implements Listener {
   }
 
   @Override
+  public boolean isBound(long id) {
+    return to.isBound(id);
+  }
+
+  @Override
   public RefusedHandshake onHandshake(Handshake handshake) {
     return to.onHandshake(handshake);
   }

@@ -3,11 +3,13 @@ package dev.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -108,6 +110,30 @@ class PodsTest extends Applications {
       awaitVote(pod);
     }
     assertThat(addOnce(0, "second", 2)).isEqualTo(7);
+  }
+
+  @Test
+  void aPodThatIsEmptiedAfterARestoreGetsTheLaterWritesWithOrWithoutTheProperty() throws Exception {
+    Path file = directory.resolve("backup.tar");
+    run(0, "balsa.pods.founders=1");
+    addOnce(0, "first", 5);
+    node(0).backup(BackupWriter.to(file));
+    empty(0);
+    String from = "balsa.restore-from=" + file;
+    for (int pod = 0; pod < 3; pod++) {
+      run(pod, from);
+    }
+    for (int pod = 0; pod < 3; pod++) {
+      awaitVote(pod);
+    }
+    assertThat(addOnce(0, "second", 2)).isEqualTo(7);
+
+    for (String property : new String[] {from, "balsa.restore-from="}) {
+      empty(0);
+      run(0, property);
+      awaitVote(0);
+      assertThat(addOnce(0, "third", 1)).isEqualTo(8);
+    }
   }
 
   @Test
