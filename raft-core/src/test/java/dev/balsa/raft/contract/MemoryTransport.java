@@ -8,7 +8,6 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
-import java.util.stream.Collectors;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * One member's end of a {@link MemoryNetwork}. Keeps to the contract of {@link Transport} with no
@@ -86,7 +86,10 @@ public final class MemoryTransport implements Transport {
       throw new IOException("no answer from " + address);
     }
     var addresses = there.listener.addresses();
-    return new Introduction(there.self.clusterId(), addresses, addresses.keySet().stream().filter(there.listener::isBound).collect(Collectors.toSet()));
+    return new Introduction(
+        there.self.clusterId(),
+        addresses,
+        addresses.keySet().stream().filter(there.listener::isBound).collect(Collectors.toSet()));
   }
 
   /** Reports that this peer has refused a handshake. */

@@ -134,7 +134,11 @@ final class Acceptor extends ByteToMessageDecoder {
     if (purpose == Handshakes.PURPOSE_QUESTION) {
       ctx.writeAndFlush(
               Handshakes.introduction(
-                  ctx.alloc(), wiring.self(), version, wiring.listener().addresses(), wiring.listener()::isBound))
+                  ctx.alloc(),
+                  wiring.self(),
+                  version,
+                  wiring.listener().addresses(),
+                  wiring.listener()::isBound))
           .addListener(ChannelFutureListener.CLOSE);
       return;
     }

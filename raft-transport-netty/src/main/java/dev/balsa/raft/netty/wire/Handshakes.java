@@ -125,12 +125,20 @@ public final class Handshakes {
 
   /** The answer to a question. */
   public static ByteBuf introduction(
-      ByteBufAllocator allocator, LogIdentity self, int version, Map<Long, String> addresses, LongPredicate isBound) {
+      ByteBufAllocator allocator,
+      LogIdentity self,
+      int version,
+      Map<Long, String> addresses,
+      LongPredicate isBound) {
     // Anyone with a certificate may ask, so it holds only what joining needs.
     Wire.HelloReply.Builder reply = reply(self).clearIncarnation().setVersion(version);
     addresses.forEach(
         (id, address) ->
-            reply.addPeers(Wire.PeerAddress.newBuilder().setId(id).setAddress(address).setBound(isBound.test(id))));
+            reply.addPeers(
+                Wire.PeerAddress.newBuilder()
+                    .setId(id)
+                    .setAddress(address)
+                    .setBound(isBound.test(id))));
     return frame(allocator, reply.build().toByteArray());
   }
 
