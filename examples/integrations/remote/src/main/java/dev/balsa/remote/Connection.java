@@ -168,6 +168,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
     for (Response response : batch.getResponsesList()) {
       Sent answered = sent.remove(response.getId());
       if (answered != null) {
+        liveness.onResponse(receivedNanos - answered.nanos());
         sentBytes -= answered.attempt().call().payloadBytes();
         if (!response.hasFailure()) {
           onSuccess();

@@ -23,6 +23,9 @@ final class Endpoint {
   /** Whether a host has ever answered here. */
   boolean hasWorked;
 
+  /** Whether a connection has failed, and no host has answered here since. */
+  boolean isFailing;
+
   /** The connections made since a new one last served a request. */
   private int attempts;
 

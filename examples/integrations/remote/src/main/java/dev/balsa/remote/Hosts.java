@@ -136,17 +136,22 @@ final class Hosts {
 
   /**
    * Connects to the first of these addresses that has no connection, unless another was just
-   * dialed. Returns whether a connection is worth waiting for.
+   * dialed, and to the failing ones before it. Returns whether a connection is worth waiting for.
    */
   boolean dialOneOf(List<String> addresses) {
-    if (addresses.stream().map(this::endpoint).anyMatch(Hosts::hasHeadStart)) {
+    // Addresses that keep failing must not take all turns from those behind them.
+    if (addresses.stream()
+        .map(this::endpoint)
+        .anyMatch(each -> !each.isFailing && hasHeadStart(each))) {
       return true;
     }
     for (String address : addresses) {
       Endpoint endpoint = endpoint(address);
       if (endpoint.connections.isEmpty() && endpoint.isPauseOver() && !isClosed) {
         connect(address);
-        return true;
+        if (!endpoint.isFailing) {
+          return true;
+        }
       }
     }
     return false;
@@ -206,6 +211,7 @@ final class Hosts {
 
   void onReady(Connection connection) {
     endpoint(connection.address).hasWorked = true;
+    endpoint(connection.address).isFailing = false;
     Wire.post(loop, this::wake);
   }
 
@@ -220,6 +226,7 @@ final class Hosts {
 
   void onClosed(Connection connection, @Nullable String problem) {
     endpoint(connection.address).connections.remove(connection);
+    endpoint(connection.address).isFailing |= problem != null;
     lastProblem = problem != null ? problem : lastProblem;
     Wire.post(loop, this::wake);
   }

@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,12 +20,14 @@ import org.jspecify.annotations.NullMarked;
  * authorization. They would end the connection for frequent HTTP/2 pings.
  */
 @NullMarked
-final class Liveness implements StreamObserver<ResponseBatch> {
+final class Liveness {
   private static final int QUIET_TICKS = 3;
 
   /** A ping travels behind the requests, which take a tick for this much on a slow link. */
   private static final int BYTES_PER_TICK = 64 << 10;
 
+  private long nowTick;
+  private long roundTripTicks;
   private long silentTicks;
   private boolean isPinging;
 
@@ -45,6 +48,7 @@ final class Liveness implements StreamObserver<ResponseBatch> {
 
   /** Returns whether a ping is due. */
   boolean tick(boolean awaitsResponse) {
+    nowTick++;
     silentTicks = awaitsResponse || isPinging ? silentTicks + 1 : 0;
     return !isPinging && silentTicks >= QUIET_TICKS;
   }
@@ -53,23 +57,37 @@ final class Liveness implements StreamObserver<ResponseBatch> {
     if (!isPinging) {
       isPinging = true;
       silentTicks = 0;
-      DataGrpc.newStub(channel).pipeline(this).onCompleted();
+      DataGrpc.newStub(channel).pipeline(new Ping()).onCompleted();
     }
   }
 
   boolean isOverdue(Duration timeout, long unansweredBytes) {
     long ticks = silentTicks - unansweredBytes / BYTES_PER_TICK;
-    return isPinging && ticks * RemoteClient.TICK_MILLIS >= timeout.toMillis();
+    // Otherwise every call to a distant or overloaded host would cost it a new connection.
+    return isPinging
+        && ticks * RemoteClient.TICK_MILLIS >= timeout.toMillis()
+        && ticks > roundTripTicks * 3 / 2;
   }
 
-  // The socket has already noticed the answer.
+  /** A response shows that a ping would have taken no longer. */
+  void onResponse(long nanos) {
+    roundTripTicks =
+        Math.min(roundTripTicks, TimeUnit.NANOSECONDS.toMillis(nanos) / RemoteClient.TICK_MILLIS);
+  }
 
-  @Override
-  public void onNext(ResponseBatch greeting) {}
+  /** Only measures the round trip. The socket has already noticed the answer. */
+  final class Ping implements StreamObserver<ResponseBatch> {
+    private final long startTick = nowTick;
 
-  @Override
-  public void onError(Throwable error) {}
+    @Override
+    public void onNext(ResponseBatch greeting) {
+      roundTripTicks = nowTick - startTick;
+    }
 
-  @Override
-  public void onCompleted() {}
+    @Override
+    public void onError(Throwable error) {}
+
+    @Override
+    public void onCompleted() {}
+  }
 }
