@@ -42,7 +42,8 @@ final class NestingLimit<T> {
       return codec.decode(bytes);
     } catch (StackOverflowError e) {
       throw tooDeep(); // a codec can also read all bytes first, and then recurse
-    } catch (IOException e) {
+    } catch (IOException | OutOfMemoryError e) {
+      // A hand-written codec may allocate whatever length the client states.
       throw new RemoteRefusedException(
           reason,
           "the server cannot decode the request (" + e + "); use the service's codec and version");

@@ -216,6 +216,10 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
           new RemoteRefusedException(reasonIfInvalid, "the request does not encode: " + e));
+    } catch (StackOverflowError e) {
+      return CompletableFuture.failedFuture(
+          new RemoteRefusedException(
+              "TOO_LARGE", "the request is nested too deeply for its codec to encode; flatten it"));
     }
     if (!capacity.tryAcquire()) {
       return CompletableFuture.failedFuture(

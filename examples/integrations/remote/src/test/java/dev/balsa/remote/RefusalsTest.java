@@ -20,6 +20,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Collections;
@@ -125,6 +126,27 @@ class RefusalsTest extends RemoteFixture {
     assertPermanent(
         () -> data.call(add(1).setCommand(nested(1_000_000)).build()), "nested too deeply");
     assertThat(host.machine.total).isZero();
+  }
+
+  private static void nest(long depth, DataOutputStream out) throws IOException {
+    out.writeBoolean(depth > 0);
+    if (depth > 0) {
+      nest(depth - 1, out);
+    }
+  }
+
+  @Test
+  void requestsThatExhaustACodecAreRefused() throws Exception {
+    var host = single(server -> server);
+    Codec<Long> codec = Codec.of(RefusalsTest::nest, in -> (long) new byte[in.readInt()].length);
+    var protocol = new Protocol<>(codec, Codec.LONG, codec, Codec.LONG);
+    var server = closing(RemoteServer.of(protocol, host.node, host.machine, (m, q) -> q).start());
+    var client = closing(RemoteClient.builder(server.address()).build(protocol));
+    assertRefused(client.propose(10_000_000L), "TOO_LARGE", "nested too deeply");
+
+    var data = DataGrpc.newBlockingStub(channel(server));
+    ByteString longestArray = ByteString.fromHex("7fffffff");
+    assertPermanent(() -> data.call(add(1).setCommand(longestArray).build()), "cannot decode");
   }
 
   @Test
