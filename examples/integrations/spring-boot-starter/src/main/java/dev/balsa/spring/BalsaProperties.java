@@ -3,6 +3,7 @@ package dev.balsa.spring;
 
 import dev.balsa.raft.netty.TransportOptions;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.RemoteServer;
 import java.nio.file.Path;
@@ -120,6 +121,8 @@ record BalsaProperties(
    * @param bind Listen address, as host:port. Without one, the port is not opened.
    * @param advertise Address at which clients reach this host. By default the listen address.
    * @param sslBundle SSL bundle with this server's key and the CAs of the clients, for mutual TLS.
+   * @param clientSslBundle SSL bundle of the RemoteClient bean, with a client's key and the CAs of
+   *     the servers. By default this server's bundle.
    * @param plaintext Whether to allow an address other than loopback without TLS.
    * @param admins Common names of the client certificates that may administer.
    * @param allowAnyAdmin Whether every client may administer, which includes deleting shards.
@@ -136,6 +139,7 @@ record BalsaProperties(
       @Nullable String bind,
       @Nullable String advertise,
       @Nullable String sslBundle,
+      @Nullable String clientSslBundle,
       @DefaultValue("false") boolean plaintext,
       @DefaultValue List<String> admins,
       @DefaultValue("false") boolean allowAnyAdmin,
@@ -149,6 +153,7 @@ record BalsaProperties(
       bind = PropertySyntax.unquoted(bind);
       advertise = PropertySyntax.unquoted(advertise);
       sslBundle = PropertySyntax.unquoted(sslBundle);
+      clientSslBundle = PropertySyntax.unquoted(clientSslBundle);
       admins = stripped(admins);
     }
 
@@ -274,7 +279,8 @@ record BalsaProperties(
 
   private static int intBytes(String name, DataSize size) {
     if (size.isNegative() || size.toBytes() > Integer.MAX_VALUE) {
-      throw new IllegalArgumentException(name + " must be positive and below 2GB, but is " + size);
+      throw new InvalidOptionException(
+          name, name + " must be positive and below 2GB, but is " + size);
     }
     return (int) size.toBytes();
   }

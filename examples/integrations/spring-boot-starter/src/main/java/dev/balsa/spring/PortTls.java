@@ -2,12 +2,15 @@
 package dev.balsa.spring;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,6 +79,22 @@ final class PortTls {
 
   void secure(RemoteServer.Builder server) {
     server.reloadingTls(() -> current.keys, () -> current.trust);
+  }
+
+  void secure(RemoteClient.Builder client) {
+    client.reloadingTls(() -> current.keys, () -> current.trust);
+  }
+
+  /** Whether a port with this bundle accepts a client with the same one. */
+  boolean trustsItself() {
+    try {
+      X509Certificate[] chain = current.bundle.chain().toArray(X509Certificate[]::new);
+      ((X509TrustManager) current.trust)
+          .checkClientTrusted(chain, chain[0].getPublicKey().getAlgorithm());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
   }
 
   private synchronized void update(SslBundle updated) {

@@ -21,11 +21,14 @@ import org.springframework.util.unit.DataSize;
 /** Checks the properties of the remote port, and opens it. */
 @NullMarked
 final class RemoteFactory {
+  private static final String CLIENT_BUNDLE = "balsa.remote.client-ssl-bundle";
+
   /** Where clients reach this host; null without a remote port. */
   final @Nullable String advertised;
 
   private final BalsaProperties.Remote remote;
   private final @Nullable PortTls tls;
+  private final @Nullable PortTls clientTls;
   private final List<BalsaCustomizer> customizers;
 
   RemoteFactory(
@@ -56,6 +59,15 @@ final class RemoteFactory {
         bundle == null
             ? null
             : naming("balsa.remote.ssl-bundle", () -> PortTls.load(bundles.get(), bundle));
+    String clientBundle = remote.clientSslBundle();
+    clientTls =
+        clientBundle == null
+            ? null
+            : naming(CLIENT_BUNDLE, () -> PortTls.load(bundles.get(), clientBundle));
+    require(
+        clientTls == null || tls != null || !customizers.isEmpty(),
+        CLIENT_BUNDLE,
+        "needs balsa.remote.ssl-bundle");
     require(
         tls == null || !remote.plaintext(),
         "balsa.remote.plaintext",
@@ -131,8 +143,29 @@ final class RemoteFactory {
     if (remote.plaintext()) {
       client.plaintext();
     }
+    secure(client);
     customizers.forEach(customizer -> customizer.client(client));
     return client.build(protocol);
+  }
+
+  private void secure(RemoteClient.Builder client) {
+    if (clientTls != null) {
+      clientTls.secure(client);
+    } else if (tls != null && tls.trustsItself()) {
+      tls.secure(client);
+    } else if (tls != null) {
+      String problem =
+          "is not set, and the port would refuse its own certificate from the RemoteClient bean; name a bundle with a certificate from the clients' CA that trusts the servers' CA";
+      require(!customizers.isEmpty(), CLIENT_BUNDLE, problem);
+      // A customizer may still set TLS. If none does, each call fails with this message.
+      client.reloadingTls(failing(problem), failing(problem));
+    }
+  }
+
+  private static <T> Supplier<T> failing(String problem) {
+    return () -> {
+      throw new PropertyException(CLIENT_BUNDLE, problem);
+    };
   }
 
   @Nullable RemoteServer start(RemoteServer.Builder server) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.RemoteRefusedException;
@@ -24,14 +25,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundleRegistry;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
+import org.springframework.context.annotation.Bean;
 
 class TlsTest extends Applications {
   private final X509Bundle membersCa = authority("members");
@@ -121,6 +125,68 @@ class TlsTest extends Applications {
 
     two.close();
     await(() -> !isReady(one));
+  }
+
+  @ImportAutoConfiguration(ClientAutoConfiguration.class)
+  static class Gateway extends Bare {
+    @Bean
+    ShardedService<Long, Long, Total> service() {
+      return ShardedService.of(PROTOCOL, shard -> new Total(), (machine, query) -> machine.total);
+    }
+
+    @Bean
+    RemoteClientBeanTest.User user(RemoteClient<Long, Long, Long, Long> client) {
+      return new RemoteClientBeanTest.User(client);
+    }
+  }
+
+  static class ImpatientGateway extends Gateway {
+    @Bean
+    BalsaCustomizer impatience() {
+      return new BalsaCustomizer() {
+        @Override
+        public void client(RemoteClient.Builder client) {
+          client.timeout(Duration.ofMillis(1));
+        }
+      };
+    }
+  }
+
+  @Test
+  void theClientBeanUsesItsOwnBundleOrThePortsOrSaysWhatToSet() throws Exception {
+    X509Bundle gateway = issue("gateway", clientsCa);
+    String members = "balsa.members=1=" + FreePorts.address();
+    String bind = "balsa.remote.bind=" + FreePorts.address();
+    String[] unfit = bundles(members, bind, "balsa.remote.ssl-bundle=clients");
+    String remedy = "balsa.remote.client-ssl-bundle: is not set";
+    assertRefused(Gateway.class, remedy, unfit);
+    try (var app = start(ImpatientGateway.class, unfit)) {
+      var client = app.getBean(RemoteClientBeanTest.User.class).client();
+      // The first call may time out before the client has dialed.
+      await(() -> client.query(1, 0L).handle((none, e) -> "" + e).join().contains(remedy));
+    }
+
+    String pem = "spring.ssl.bundle.pem.gateway.";
+    String[] ownBundle =
+        bundles(
+            members,
+            bind,
+            "balsa.remote.ssl-bundle=clients",
+            "balsa.remote.client-ssl-bundle=gateway",
+            pem + "keystore.certificate=" + gateway.getCertificatePEM(),
+            pem + "keystore.private-key=" + gateway.getPrivateKeyPEM(),
+            pem + "truststore.certificate=" + membersCa.getCertificatePEM());
+    String[] portsBundle = bundles(members, bind, "balsa.remote.ssl-bundle=peers");
+    long shard = 0;
+    for (String[] properties : List.of(ownBundle, portsBundle)) {
+      try (var app = start(Gateway.class, properties)) {
+        await(() -> isReady(app));
+        Shards<?, ?, ?> shards = app.getBean(Shards.class);
+        shards.create(++shard, Set.of(1L)).get();
+        var client = app.getBean(RemoteClientBeanTest.User.class).client();
+        assertThat(client.proposeOnce(shard, "order", 5L).get().result()).isEqualTo(5);
+      }
+    }
   }
 
   @Test
