@@ -9,6 +9,7 @@ import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.node.peers.Seeds;
 import dev.balsa.raft.node.threads.HostThreads;
 import dev.balsa.raft.spi.DataFiles;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
@@ -52,7 +53,8 @@ final class Launch {
 
   void joinTimeout(Duration timeout) {
     if (timeout.isNegative()) {
-      throw new IllegalArgumentException(
+      throw new InvalidOptionException(
+          "joinTimeout",
           "joinTimeout must be at least 0 (joinTimeout=" + timeout + "); 0 asks each seed once");
     }
     joinTimeout = timeout;
@@ -163,7 +165,8 @@ final class Launch {
     }
     long owner = storage.identity().member().id();
     if (owner != self) {
-      throw new IllegalArgumentException(
+      throw new InvalidOptionException(
+          "self",
           "the data directory belongs to member "
               + MemberId.text(owner)
               + ", this is member "

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node;
 
+import dev.balsa.raft.spi.Diagnosis;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 
 /**
  * The cluster refuses this member's directory for good: it is among the causes with which {@link
  * RaftNode#terminated} ends then.
  */
-public final class PeerRefusalException extends IllegalStateException {
+public final class PeerRefusalException extends IllegalStateException implements Diagnosis {
   private static final long serialVersionUID = 1;
 
   private final HandshakeRefusal reason;
   private final boolean isRepairedByRestart;
+  private final String finding;
 
   /** A refusal for this reason, with a message that names the remedy. */
   public PeerRefusalException(HandshakeRefusal reason, String message) {
@@ -21,7 +23,18 @@ public final class PeerRefusalException extends IllegalStateException {
   /** The same, stating {@link #isRepairedByRestart}. */
   public PeerRefusalException(
       HandshakeRefusal reason, String message, boolean isRepairedByRestart) {
+    this(reason, message, message, isRepairedByRestart);
+  }
+
+  /** A refusal whose message has general advice, which {@code finding} leaves out. */
+  public PeerRefusalException(HandshakeRefusal reason, String message, String finding) {
+    this(reason, message, finding, false);
+  }
+
+  private PeerRefusalException(
+      HandshakeRefusal reason, String message, String finding, boolean isRepairedByRestart) {
     super(message);
+    this.finding = finding;
     this.reason = reason;
     this.isRepairedByRestart = isRepairedByRestart;
   }
@@ -34,6 +47,11 @@ public final class PeerRefusalException extends IllegalStateException {
    */
   public boolean isRepairedByRestart() {
     return isRepairedByRestart;
+  }
+
+  @Override
+  public String finding() {
+    return finding;
   }
 
   /** What the peers have said. */

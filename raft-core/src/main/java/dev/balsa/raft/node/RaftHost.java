@@ -13,6 +13,7 @@ import dev.balsa.raft.node.host.Host;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.threads.HostThreads;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport;
@@ -494,7 +495,8 @@ public final class RaftHost implements AutoCloseable {
 
     static int checkedBackgroundThreads(int count) {
       if (count < 1) {
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            "backgroundThreads",
             "backgroundThreads must be at least 1 (backgroundThreads=" + count + ")");
       }
       return count;
@@ -540,7 +542,8 @@ public final class RaftHost implements AutoCloseable {
       }
       if (options.maxCommandBytes() > storage.maxEntryBytes()) {
         // One such command, once committed, would end every member.
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            "maxCommandBytes",
             "maxCommandBytes is "
                 + options.maxCommandBytes()
                 + ", but the log takes "
@@ -548,7 +551,8 @@ public final class RaftHost implements AutoCloseable {
                 + " bytes at most; allow the log more, or commands less");
       }
       if (options.applyOnLoop() && options.applyThreads() > 1) {
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            "applyOnLoop",
             "applyOnLoop needs applyThreads=1 (applyThreads="
                 + options.applyThreads()
                 + "), because a state machine that blocks the loop stalls all its groups; turn off"
@@ -572,7 +576,8 @@ public final class RaftHost implements AutoCloseable {
     /** One message that is too long would never arrive, and hold up all that follows it. */
     private void requireCarried(String option, long bytes) {
       if (bytes > transport.maxEntryBytesPerMessage()) {
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            option,
             option
                 + " needs messages with "
                 + bytes

@@ -5,6 +5,7 @@ import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.UnsupportedVersionException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -157,9 +158,7 @@ final class Control implements MachineControl {
   private void setVersion(int version) throws IOException {
     // Older code could apply a known command differently, and diverge without an error.
     if (version > supportedVersion()) {
-      throw new IOException(
-          "the group uses application version %s, but this member supports only version %s; start this member with the newer version of the service. Its data is kept"
-              .formatted(version, supportedVersion()));
+      throw new UnsupportedVersionException(version, supportedVersion());
     }
     appliedVersion = version;
     isNothingDue = false;

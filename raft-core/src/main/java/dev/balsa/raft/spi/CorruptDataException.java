@@ -13,11 +13,36 @@ import org.jspecify.annotations.Nullable;
  * checkpoint is corrupt.
  */
 @NullMarked
-public final class CorruptDataException extends IOException {
+public final class CorruptDataException extends IOException implements Diagnosis {
   private static final long serialVersionUID = 1;
+
+  private final String finding;
+  private final boolean isMissing;
 
   /** With a message that names the file and the reason. */
   public CorruptDataException(String message, @Nullable Throwable cause) {
-    super(message, cause);
+    this(message, "", cause, false);
+  }
+
+  private CorruptDataException(
+      String finding, String advice, @Nullable Throwable cause, boolean isMissing) {
+    super(finding + advice, cause);
+    this.finding = finding;
+    this.isMissing = isMissing;
+  }
+
+  /** For data that should be stored and is not there at all. */
+  public static CorruptDataException missing(String finding, String remedy) {
+    return new CorruptDataException(finding, "; " + remedy, null, true);
+  }
+
+  /** Whether the data is absent, rather than unreadable. */
+  public boolean isMissing() {
+    return isMissing;
+  }
+
+  @Override
+  public String finding() {
+    return finding;
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.wal;
 
+import dev.balsa.raft.spi.Diagnosis;
 import dev.balsa.raft.wal.format.CorruptionErrors;
 import java.io.IOException;
 
@@ -8,28 +9,31 @@ import java.io.IOException;
  * The log cannot be opened, read or written as asked. The message names the file, the place, the
  * reason and what to do.
  */
-public final class WalException extends IOException {
+public final class WalException extends IOException implements Diagnosis {
   private static final long serialVersionUID = 1;
 
   static {
-    CorruptionErrors.register((message, cause) -> new WalException(message, cause, true));
+    CorruptionErrors.register(
+        (finding, advice, cause) -> new WalException(finding, advice, cause, true));
   }
 
+  private final String finding;
   private final boolean isDamage;
 
   /** With this message. */
   public WalException(String message) {
-    this(message, null, false);
+    this(message, "", null, false);
   }
 
   /** With this message and cause. */
   public WalException(String message, Throwable cause) {
-    this(message, cause, false);
+    this(message, "", cause, false);
   }
 
   /** With this message and cause, which may be null. */
-  private WalException(String message, Throwable cause, boolean isDamage) {
-    super(message, cause);
+  private WalException(String finding, String advice, Throwable cause, boolean isDamage) {
+    super(advice.isEmpty() ? finding : finding + advice, cause);
+    this.finding = String.valueOf(finding);
     this.isDamage = isDamage;
   }
 
@@ -39,5 +43,10 @@ public final class WalException extends IOException {
    */
   public boolean isDamage() {
     return isDamage;
+  }
+
+  @Override
+  public String finding() {
+    return finding;
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.spi.Diagnosis;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.wal.format.BlockHeader;
@@ -197,6 +198,9 @@ class DamageTest {
     assertThat(e).hasMessageContaining(file.toString());
     assertThat(e.isDamage()).isTrue();
     assertThat(e).hasMessageContaining(Damage.REMEDY);
+    assertThat(e).hasMessage(e.finding() + ". " + Damage.REMEDY);
+    assertThat(Diagnosis.findingOf(new IOException("stopped: " + e + "; sorry", e)))
+        .endsWith(e.finding() + "; sorry");
   }
 
   private SegmentHeader header() throws IOException {

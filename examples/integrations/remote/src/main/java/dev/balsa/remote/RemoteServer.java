@@ -6,6 +6,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.StateMachine;
 import io.grpc.BindableService;
 import io.grpc.Server;
@@ -256,7 +257,8 @@ public final class RemoteServer implements AutoCloseable {
      */
     public Builder memoryBytes(long bytes) {
       if (bytes < 1) {
-        throw new IllegalArgumentException("memoryBytes must be positive, but is " + bytes);
+        throw new InvalidOptionException(
+            "memoryBytes", "memoryBytes must be positive, but is " + bytes);
       }
       memoryBytes = bytes;
       return this;
@@ -292,7 +294,8 @@ public final class RemoteServer implements AutoCloseable {
             maxMessageBytes);
       }
       if (memoryBytes < minimum) {
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            "memoryBytes",
             "memoryBytes must be at least %s for maxMessageBytes=%s, but is %s; raise it, or lower maxMessageBytes"
                 .formatted(minimum, maxMessageBytes, memoryBytes));
       }
@@ -312,7 +315,8 @@ public final class RemoteServer implements AutoCloseable {
       InetAddress ip = InetAddress.getByName(given.getHostString());
       Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
       if (bindsSessions && tls == null) {
-        throw new IllegalArgumentException(
+        throw new InvalidOptionException(
+            "bindSessions",
             "bindSessions needs client certificates to know the callers; set tls(...)");
       }
       MemoryBudget budget = budget();

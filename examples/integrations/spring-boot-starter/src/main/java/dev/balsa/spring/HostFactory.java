@@ -11,6 +11,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
@@ -183,8 +184,10 @@ final class HostFactory {
   RaftHost start() throws IOException {
     try {
       return host.start();
+    } catch (InvalidOptionException e) {
+      throw new PropertyException(propertiesOf(e.option()), e);
     } catch (IllegalArgumentException e) {
-      throw new PropertyException(blamed(String.valueOf(e.getMessage())), e);
+      throw new PropertyException("balsa", e);
     } catch (IOException e) {
       if (NestedExceptionUtils.getMostSpecificCause(e) instanceof BindException) {
         throw new PropertyException(bindProperty, e);
@@ -200,16 +203,14 @@ final class HostFactory {
   }
 
   /** The properties behind the checks that the library makes only at the start. */
-  private static String blamed(String message) {
-    if (message.contains("belongs to member")) {
-      return "balsa.id or balsa.data-dir";
-    }
-    if (message.contains("segmentBytes")) {
-      return "balsa.wal.segment-bytes";
-    }
-    if (message.contains("maxCommandBytes") || message.contains("maxFrameBytes")) {
-      return "balsa.node.max-command-bytes or balsa.peer.max-frame-bytes";
-    }
-    return message.contains("address") ? "balsa.members" : "balsa";
+  private static String propertiesOf(String option) {
+    return switch (option) {
+      case "self" -> "balsa.id or balsa.data-dir";
+      case "segmentBytes" -> "balsa.wal.segment-bytes";
+      case "maxCommandBytes" -> "balsa.node.max-command-bytes or balsa.peer.max-frame-bytes";
+      case "maxBytesPerAppend" -> "balsa.peer.max-frame-bytes";
+      case "bootstrap" -> "balsa.members";
+      default -> "balsa";
+    };
   }
 }

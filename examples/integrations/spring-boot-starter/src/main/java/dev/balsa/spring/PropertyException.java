@@ -5,9 +5,6 @@ import dev.balsa.raft.spi.InvalidOptionException;
 import java.lang.reflect.RecordComponent;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
@@ -43,20 +40,21 @@ final class PropertyException extends RuntimeException {
   }
 
   /**
-   * Leaves range checks to the library, whose messages name the option that a property is called
+   * Leaves range checks to the library, whose exceptions name the option that a property is called
    * after.
    */
   static <T> T namingOption(String prefix, Record section, Supplier<T> step) {
     try {
       return step.get();
-    } catch (IllegalArgumentException e) {
-      String options =
+    } catch (InvalidOptionException e) {
+      boolean isProperty =
           Stream.of(section.getClass().getRecordComponents())
               .map(RecordComponent::getName)
-              .collect(Collectors.joining("|", "\\b(", ")\\b"));
-      Matcher option = Pattern.compile(options).matcher(String.valueOf(e.getMessage()));
+              .anyMatch(e.option()::equals);
       throw new PropertyException(
-          option.find() ? prefix + "." + PropertyNames.dashed(option.group()) : prefix, e);
+          isProperty ? prefix + "." + PropertyNames.dashed(e.option()) : prefix, e);
+    } catch (IllegalArgumentException e) {
+      throw new PropertyException(prefix, e);
     }
   }
 

@@ -82,14 +82,14 @@ final class MachineLoader {
   private SnapshotStore.Source open(EntryId snapshot) throws IOException {
     SnapshotStore.Source source = context.storage.snapshots().open(group, snapshot);
     if (source == null) {
-      throw new CorruptDataException(
+      throw CorruptDataException.missing(
           "the snapshot "
               + snapshot
               + " that the log of group "
               + group
-              + " begins with is missing; restore the data directory, or remove this member"
-              + " from the cluster and add it anew under another id, with an empty one",
-          null);
+              + " begins with is missing",
+          "restore the data directory, or remove this member from the cluster and add it anew"
+              + " under another id, with an empty one");
     }
     return durable == null ? Objects.requireNonNull(Marker.requireState(group, source)) : source;
   }

@@ -365,16 +365,17 @@ public final class OwnDirectory {
 
   private PeerRefusalException withoutRepair(
       HandshakeRefusal reason, String finding, Map<Long, Membership> groups) {
-    String message = finding + "; " + REMEDY;
+    String why = "";
     if (isRepairOn) {
       String obstacle = obstacle(groups);
-      message +=
+      why =
           ". It does not repair itself: "
               + (obstacle != null
                   ? obstacle
                   : "that needs a writable log that was opened through LogDirectory.withRepair()");
     }
-    PeerRefusalException refusal = new PeerRefusalException(reason, message);
+    PeerRefusalException refusal =
+        new PeerRefusalException(reason, finding + "; " + REMEDY + why, finding + why);
     IOException unstored = storeFailure;
     if (unstored != null) {
       refusal.addSuppressed(unstored);

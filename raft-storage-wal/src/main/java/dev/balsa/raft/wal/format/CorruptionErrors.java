@@ -21,7 +21,7 @@ public final class CorruptionErrors {
   /** The private constructor of {@link WalException}. */
   public interface Factory {
     /** Returns an exception that reports corruption. */
-    WalException create(String message, @Nullable Throwable cause);
+    WalException create(String finding, String advice, @Nullable Throwable cause);
   }
 
   private CorruptionErrors() {}
@@ -33,12 +33,21 @@ public final class CorruptionErrors {
 
   /** Returns an exception that reports corruption. */
   public static WalException create(String message, @Nullable Throwable cause) {
+    return create(message, "", cause);
+  }
+
+  /** The same, with {@link Damage#REMEDY} after the finding. */
+  public static WalException withRemedy(String finding, @Nullable Throwable cause) {
+    return create(finding, ". " + Damage.REMEDY, cause);
+  }
+
+  private static WalException create(String finding, String advice, @Nullable Throwable cause) {
     try {
       // This may be the first WalException of the process.
       MethodHandles.lookup().ensureInitialized(WalException.class);
     } catch (IllegalAccessException e) {
       throw new LinkageError("WalException is not accessible", e);
     }
-    return Objects.requireNonNull(factory).create(message, cause);
+    return Objects.requireNonNull(factory).create(finding, advice, cause);
   }
 }

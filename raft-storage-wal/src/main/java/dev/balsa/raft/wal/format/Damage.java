@@ -2,6 +2,7 @@
 package dev.balsa.raft.wal.format;
 
 import dev.balsa.raft.model.NewerFormatException;
+import dev.balsa.raft.spi.Diagnosis;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.fs.StorageFile;
 import java.io.IOException;
@@ -20,12 +21,12 @@ public final class Damage {
 
   /** A message of this class without its remedy, which does not apply when repair is on. */
   public static String reason(Exception damage) {
-    return String.valueOf(damage.getMessage()).replace(". " + REMEDY, "");
+    return Diagnosis.findingOf(damage);
   }
 
   /** Damage in a file. */
   public static WalException at(Path file, long offset, long position, String reason) {
-    return CorruptionErrors.create(
+    return CorruptionErrors.withRemedy(
         "the log is damaged in "
             + file
             + " at byte "
@@ -33,9 +34,7 @@ public final class Damage {
             + " (log position "
             + position
             + "): "
-            + reason
-            + ". "
-            + REMEDY,
+            + reason,
         null);
   }
 
@@ -57,9 +56,8 @@ public final class Damage {
   }
 
   private static WalException unreadable(Path file, long offset, IOException cause) {
-    return CorruptionErrors.create(
-        "cannot read " + file + " at byte " + offset + ": " + cause.getMessage() + ". " + REMEDY,
-        cause);
+    return CorruptionErrors.withRemedy(
+        "cannot read " + file + " at byte " + offset + ": " + cause.getMessage(), cause);
   }
 
   /** No damage: a newer program may still read it. */
@@ -71,6 +69,6 @@ public final class Damage {
 
   /** Something is missing or does not fit together. */
   public static WalException of(String reason) {
-    return CorruptionErrors.create("the log is damaged: " + reason + ". " + REMEDY, null);
+    return CorruptionErrors.withRemedy("the log is damaged: " + reason, null);
   }
 }

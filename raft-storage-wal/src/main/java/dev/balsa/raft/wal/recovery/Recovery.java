@@ -236,7 +236,7 @@ public final class Recovery {
       // Every byte is as it was written, and still it makes no sense: not for us to guess.
       WalException contradiction =
           damage(segment, offset, "a record contradicts what came before: " + e.getMessage());
-      throw CorruptionErrors.create(contradiction.getMessage(), e);
+      throw CorruptionErrors.withRemedy(contradiction.finding(), e);
     }
   }
 

@@ -7,7 +7,6 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.WalException;
 import dev.balsa.raft.wal.format.CorruptionErrors;
-import dev.balsa.raft.wal.format.Damage;
 import dev.balsa.raft.wal.format.SegmentHeader;
 import dev.balsa.raft.wal.fs.FileSystem;
 import java.io.IOException;
@@ -37,11 +36,8 @@ public final class DataDirectory {
         || names.contains(StateFile.NAME)
         || names.contains(DurableEnd.NAME)) {
       // A member that started afresh here would have forgotten its votes and all it acknowledged.
-      throw CorruptionErrors.create(
-          config.directory()
-              + " was a member's log, and its segments (*.wal) are gone. "
-              + Damage.REMEDY,
-          null);
+      throw CorruptionErrors.withRemedy(
+          config.directory() + " was a member's log, and its segments (*.wal) are gone", null);
     }
     for (String name : names) {
       if (!name.equals(LOCK) && !DataFiles.isIgnoredName(name) && !Spares.isSpareName(name)) {

@@ -112,8 +112,7 @@ record SnapshotHeader(
   }
 
   static WalException damaged(Path path, String reason) {
-    return CorruptionErrors.create(
-        "the snapshot " + path + " is damaged: " + reason + ". " + Damage.REMEDY, null);
+    return CorruptionErrors.withRemedy("the snapshot " + path + " is damaged: " + reason, null);
   }
 
   /** Whether {@code other} describes the same transfer. */

@@ -4,6 +4,7 @@ package dev.balsa.examples.kv.server;
 import dev.balsa.examples.kv.server.corruption.DivergedException;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.Diagnosis;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.wal.WalException;
 import java.util.ArrayList;
@@ -34,13 +35,6 @@ public record Ending(int status, List<String> lines) {
   /** It was removed from the cluster. */
   public static final int REMOVED = 4;
 
-  /**
-   * The library's own advice, which fits neither a sole voter nor a member that can be repaired.
-   */
-  private static final String GENERIC_REMEDY =
-      "\\. Restore this directory's disk,.*? another id|; restore the data directory, .*"
-          + "|; remove the member and add it anew under another id, with an empty directory";
-
   /** That of a member that has stopped, or could not start, for this reason. */
   public static Ending of(MemberConfig config, Throwable reason) {
     Throwable cause = reason instanceof CompletionException ? reason.getCause() : reason;
@@ -48,7 +42,8 @@ public record Ending(int status, List<String> lines) {
     if (cause instanceof RemovedException) {
       return new Ending(REMOVED, List.of(what + cause.getMessage()));
     }
-    String message = what + String.valueOf(cause.getMessage()).replaceFirst(GENERIC_REMEDY, "");
+    // The library's own advice fits neither a sole voter nor a member that can be repaired.
+    String message = what + Diagnosis.findingOf(cause);
     if (isDataLost(cause)) {
       List<String> lines = new ArrayList<>(List.of(message));
       lines.addAll(Remedies.of(config, cause));

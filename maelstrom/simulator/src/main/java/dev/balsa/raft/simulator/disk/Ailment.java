@@ -2,9 +2,9 @@
 package dev.balsa.raft.simulator.disk;
 
 import dev.balsa.raft.node.PeerRefusalException;
+import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.wal.WalException;
 import java.io.FileNotFoundException;
-import java.io.IOException;
 
 /**
  * Why a disk may not hold what its member has written. Only the world knows; the member has to find
@@ -39,7 +39,7 @@ enum Ailment {
     @Override
     boolean isToldBy(Throwable cause) {
       return cause instanceof FileNotFoundException
-          || cause instanceof IOException && cause.getMessage().contains("begins with is missing")
+          || (cause instanceof CorruptDataException corrupt && corrupt.isMissing())
           || DAMAGED.isToldBy(cause);
     }
   },
@@ -51,6 +51,7 @@ enum Ailment {
   FORGETFUL {
     @Override
     boolean isToldBy(Throwable cause) {
+      // A finding is stored as text, so it has no type after a restart.
       boolean hasLostStateFile =
           cause instanceof PeerRefusalException
               && cause.getMessage().contains("member.state is corrupt");
@@ -74,8 +75,6 @@ enum Ailment {
 
   /** Whoever runs the member is to learn which file it is. */
   private static boolean tellsOfDamage(WalException found) {
-    // A version that has rotted cannot be told from one that the program does not know.
-    boolean isDamage = found.isDamage() || found.getMessage().contains("of the format");
-    return isDamage && found.getMessage().contains(SimulatedDisk.DIRECTORY.toString());
+    return found.isDamage() && found.getMessage().contains(SimulatedDisk.DIRECTORY.toString());
   }
 }

@@ -11,6 +11,7 @@ import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
+import dev.balsa.raft.spi.UnsupportedVersionException;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.io.IOException;
@@ -78,7 +79,7 @@ final class Server<R> extends Machine {
     exit();
     world.note("stopped", id(), what + ": " + failure.getMessage());
     String text = Verdict.describe(failure);
-    if (onTooOld != null && text.contains("supports only version")) {
+    if (onTooOld != null && isTooOld(failure)) {
       onTooOld.run();
     } else if (world.isRewritten) {
       // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
@@ -91,6 +92,11 @@ final class Server<R> extends Machine {
               Property.NO_FAILURE,
               "host %s (version %s) %s: %s".formatted(id(), release.version(), what, text));
     }
+  }
+
+  private static boolean isTooOld(@Nullable Throwable failure) {
+    return failure != null
+        && (failure instanceof UnsupportedVersionException || isTooOld(failure.getCause()));
   }
 
   /** Counts the excuse if the disk itself is intact. */
