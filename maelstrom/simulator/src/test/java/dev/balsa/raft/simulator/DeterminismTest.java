@@ -28,6 +28,8 @@ class DeterminismTest {
           .withImportOption(location -> !location.contains("/simulator/tool/"))
           // Its shutdown hook is a thread that deletes files after the run.
           .withImportOption(location -> !location.contains("/TemporaryDirectory"))
+          // The test kit runs real threads and ports. No simulation uses it: see LayersTest.
+          .withImportOption(location -> !location.contains("/simulator/kit/"))
           .importPackages("dev.balsa.raft.simulator");
 
   @Test

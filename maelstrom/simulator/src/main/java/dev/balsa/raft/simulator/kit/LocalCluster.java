@@ -94,7 +94,7 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
   }
 
   /**
-   * Starts a new cluster, and waits until every member has served a read.
+   * Starts a new cluster, and waits until every member has served a read and all features are on.
    *
    * @param size 1 to 15
    * @param machines returns a new machine for each start of each member
@@ -131,6 +131,13 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
     }
     for (long id = 1; id <= size; id++) {
       var unused = read(id, machine -> true);
+    }
+    // The level is set only once all founders have answered. A test that stopped one before that
+    // would leave the group without replicated time and strict mode.
+    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    while (runs.values().stream()
+        .anyMatch(run -> run.node().status().membership().featureLevel() == 0)) {
+      pause(deadline, "the members have not agreed on a feature level", null);
     }
   }
 
