@@ -178,9 +178,11 @@ class RollingUpgradeIT {
 
     // The log can be inspected only while its member is stopped. The next start loads the snapshot.
     assertThat(member.stop()).isZero();
-    assertThat(StoredLog.installedSnapshots(member))
-        .as("snapshots that %s installed", member.name())
-        .anyMatch(index -> index > behind);
+    // An install leaves no entries below the snapshot; the member's own snapshots would leave
+    // 10,000. The install's record is no evidence, because a new segment can replace it at once.
+    assertThat(StoredLog.firstIndex(member))
+        .as("the start of the log of %s, after it has installed a snapshot", member.name())
+        .isGreaterThan(behind + BEYOND_THE_LOG);
     start(member, build, load);
   }
 

@@ -12,9 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -72,16 +70,12 @@ public final class StoredLog {
     }
   }
 
-  /** The indexes of the snapshots that a stopped member has installed from a leader. */
-  static List<Long> installedSnapshots(MemberProcess member) throws IOException {
-    List<Long> indexes = new ArrayList<>();
-    new LogInspector(WalConfig.of(member.dataDirectory()))
-        .forEachRecord(
-            record -> {
-              if (record.type().equals("RESET")) {
-                indexes.add(record.index());
-              }
-            });
-    return indexes;
+  /** The index at which the log of a stopped member begins. */
+  static long firstIndex(MemberProcess member) throws IOException {
+    return new LogInspector(WalConfig.of(member.dataDirectory()))
+        .inspect()
+        .groups()
+        .get(0)
+        .firstIndex();
   }
 }
