@@ -3,6 +3,7 @@ package dev.balsa.raft.wal.format;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.spi.Diagnosis;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -12,9 +13,10 @@ class CorruptionErrorsTest {
   @Test
   void theFirstWalExceptionOfAProcessCanReportCorruption() throws Exception {
     URL classes = CorruptionErrors.class.getProtectionDomain().getCodeSource().getLocation();
+    URL core = Diagnosis.class.getProtectionDomain().getCodeSource().getLocation();
     // In a new class loader WalException has not been initialized yet.
     try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {classes}, ClassLoader.getPlatformClassLoader())) {
+        new URLClassLoader(new URL[] {classes, core}, ClassLoader.getPlatformClassLoader())) {
       IOException cause = new IOException("bad sector");
       Throwable error =
           (Throwable)
