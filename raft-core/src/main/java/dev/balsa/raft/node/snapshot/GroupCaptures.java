@@ -12,6 +12,8 @@ import dev.balsa.raft.node.apply.SnapshotInput;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.sched.HostFuture;
@@ -200,13 +202,25 @@ public final class GroupCaptures {
           context.identity.clusterId(),
           index,
           Instant.ofEpochMilli(context.clock.epochMillis()),
-          members.featureLevel(),
+          levelOf(members),
           control == null ? 1 : control.version(),
           members.leaseReads(),
           snapshots.durable() != null,
           files,
           bytes,
           Optional.empty());
+    }
+
+    /**
+     * A new group is at level 0 until its founders have agreed on one. A restore would make that
+     * permanent, and the restored cluster could not repair a lost member.
+     */
+    private int levelOf(Membership members) {
+      if (members.featureLevel() > 0 || LevelsInUse.isDecided(members)) {
+        return members.featureLevel();
+      }
+      int inUse = context.levels.own();
+      return inUse == LevelsInUse.NONE ? HostSettings.FEATURE_LEVEL : inUse;
     }
 
     private void succeed(BackupPart part, Contents contents, Closeable resource) {
