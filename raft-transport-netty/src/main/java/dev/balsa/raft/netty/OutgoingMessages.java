@@ -4,7 +4,6 @@ package dev.balsa.raft.netty;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.flow.Pacer;
 import dev.balsa.raft.netty.flow.Queued;
-import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.support.LimitedLog;
 import dev.balsa.raft.netty.wire.FrameDecoder;
 import io.netty.buffer.ByteBuf;
@@ -110,7 +109,7 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
 
   /** Writes the message to the buffer given for its size; null if it cannot be sent. */
   private ByteBuf encodeTo(Queued next, IntFunction<ByteBuf> buffers) {
-    Wire.Envelope head;
+    byte[] head;
     long size;
     try {
       head = ProtobufMessageCodec.head(next.group(), next.message());
