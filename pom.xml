@@ -128,8 +128,11 @@
     <!-- Newer JDKs ask that native access be granted by name; 17 knows the flag too. -->
     <!-- The JVM's statistics file is mapped into memory; on a busy disk, writing to it pauses all threads for seconds. -->
     <test.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+PerfDisableSharedMem</test.jvm.args>
-    <!-- So many test classes run at once, each in a JVM of its own. -->
-    <test.forks>2</test.forks>
+    <!--
+      How many JVMs run a module's tests. Each loads and compiles the same code again, so only the modules that others wait
+      for have more than one.
+    -->
+    <test.forks>1</test.forks>
     <!-- What a test class prints goes to target/*-reports/CLASS-output.txt. Failures still reach the console. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- For JVMs that run through much code and end before the optimising compiler has paid for itself. -->

@@ -16,6 +16,8 @@
 
   <properties>
     <release.skip>false</release.skip>
+    <test.forks>2</test.forks>
+    <test.compiler>${search.compiler}</test.compiler>
     <mutation.threads>2</mutation.threads>
   </properties>
 

@@ -17,6 +17,7 @@
   <properties>
     <release.skip>false</release.skip>
     <jar.directory>${project.build.directory}/main</jar.directory>
+    <test.forks>2</test.forks>
     <test.compiler>${search.compiler}</test.compiler>
   </properties>
 

@@ -16,6 +16,7 @@
 
   <properties>
     <release.skip>false</release.skip>
+    <test.forks>2</test.forks>
     <!-- TLS differs between JDKs, so CI runs the slow tests of this module on each. -->
     <transport.left.out>${test.left.out}</transport.left.out>
   </properties>

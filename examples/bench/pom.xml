@@ -16,6 +16,7 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
+    <test.forks>2</test.forks>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 

@@ -16,7 +16,7 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
-    <test.compiler>${quick.compiler}</test.compiler>
+    <test.compiler>${search.compiler}</test.compiler>
   </properties>
 
   <dependencies>

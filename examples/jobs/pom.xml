@@ -18,7 +18,6 @@
     <spring-boot.version>3.5.16</spring-boot.version>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
-    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

@@ -16,8 +16,10 @@
 
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
-    <!-- Its tests wait for elections and timeouts for a third of their time. -->
-    <test.forks>3</test.forks>
+    <test.forks>2</test.forks>
+    <test.compiler>${search.compiler}</test.compiler>
+    <!-- End-to-end tests wait for elections and timeouts for a third of their time. -->
+    <e2e.forks>3</e2e.forks>
   </properties>
 
   <dependencies>
@@ -172,6 +174,7 @@
             </goals>
             <configuration>
               <groups>e2e</groups>
+              <forkCount>${e2e.forks}</forkCount>
               <argLine>${test.jvm.args} -XX:+UseSerialGC ${quick.compiler}</argLine>
               <skip>${skipE2e}</skip>
               <reportsDirectory>${project.build.directory}/e2e-reports</reportsDirectory>

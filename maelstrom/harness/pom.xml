@@ -17,8 +17,8 @@
   <properties>
     <jar.directory>${project.build.directory}/main</jar.directory>
     <test.compiler>${quick.compiler}</test.compiler>
-    <!-- Its runs last as long as they are told to, and mostly wait. -->
-    <test.forks>3</test.forks>
+    <!-- End-to-end runs last as long as they are told to, and mostly wait. -->
+    <e2e.forks>3</e2e.forks>
   </properties>
 
   <dependencies>
@@ -103,6 +103,7 @@
             </goals>
             <configuration>
               <groups>e2e</groups>
+              <forkCount>${e2e.forks}</forkCount>
               <skip>${skipE2e}</skip>
               <reportsDirectory>${project.build.directory}/e2e-reports</reportsDirectory>
             </configuration>

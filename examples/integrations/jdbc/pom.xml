@@ -19,7 +19,6 @@
     <sqlite.version>3.53.4.0</sqlite.version>
     <h2.version>2.3.232</h2.version>
     <test.compiler>${quick.compiler}</test.compiler>
-    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

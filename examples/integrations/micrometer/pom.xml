@@ -17,7 +17,6 @@
   <properties>
     <release.skip>false</release.skip>
     <test.compiler>${quick.compiler}</test.compiler>
-    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

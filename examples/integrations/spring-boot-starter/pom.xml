@@ -21,7 +21,6 @@
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <test.compiler>${quick.compiler}</test.compiler>
-    <test.forks>1</test.forks>
   </properties>
 
   <dependencies>

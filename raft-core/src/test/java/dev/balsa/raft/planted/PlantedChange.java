@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.planted;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,6 +25,9 @@ import java.util.stream.Stream;
  */
 public record PlantedChange(
     String id, String story, String module, List<String> removed, List<String> added) {
+
+  /** The stripped lines of each module's files, read once for all changes. */
+  private static final Map<Path, Map<Path, List<String>>> SOURCES = new ConcurrentHashMap<>();
 
   /** One changed file. */
   public record Changed(Path file, String source) {}
@@ -71,27 +77,34 @@ public record PlantedChange(
    * @throws IllegalStateException if the lines are not there, or more than once
    */
   public Changed applyTo(Path root) {
+    Map<Path, List<String>> sources =
+        SOURCES.computeIfAbsent(root.resolve(module), PlantedChange::strippedSources);
     List<Path> found = new ArrayList<>();
-    try (Stream<Path> files = Files.walk(root.resolve(module).resolve("src/main/java"))) {
-      files
-          .filter(file -> file.toString().endsWith(".java"))
-          .forEach(
-              file -> {
-                List<String> source = readLines(file);
-                for (int i = 0; i + removed.size() <= source.size(); i++) {
-                  if (matches(source, i)) {
-                    found.add(file);
-                  }
-                }
-              });
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    sources.forEach(
+        (file, source) -> {
+          for (int i = 0; i + removed.size() <= source.size(); i++) {
+            if (matches(source, i)) {
+              found.add(file);
+            }
+          }
+        });
     if (found.size() != 1) {
       throw new IllegalStateException(
           this + ": these lines are to be found once, not in " + found + ": " + removed);
     }
     return new Changed(found.get(0), changed(readLines(found.get(0))));
+  }
+
+  private static Map<Path, List<String>> strippedSources(Path module) {
+    try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
+      return files
+          .filter(file -> file.toString().endsWith(".java"))
+          .collect(
+              Collectors.toMap(
+                  file -> file, file -> readLines(file).stream().map(String::strip).toList()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private String changed(List<String> source) {

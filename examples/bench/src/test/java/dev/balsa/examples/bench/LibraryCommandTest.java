@@ -12,9 +12,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** What {@code bench library} prints, from a run too short to say anything about speed. */
 @Timeout(300)
+@Execution(ExecutionMode.CONCURRENT)
 class LibraryCommandTest {
   @TempDir private Path directory;
   private final StringWriter out = new StringWriter();

@@ -7,12 +7,15 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Real nodes as processes, in each workload beside that of {@link MaelstromTest}. */
 @Tag("e2e")
 @Timeout(300)
+@Execution(ExecutionMode.CONCURRENT)
 class ServedWorkloadsTest {
   @TempDir private Path store;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.tls;
 
+import java.util.EnumMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class CertificatesTest {
+  private static final Map<Algorithm, X509Bundle> SHARED = new EnumMap<>(Algorithm.class);
+
   @TempDir private Path directory;
   private Path certificate;
   private Path key;
@@ -41,6 +44,14 @@ class CertificatesTest {
     certificate = directory.resolve("member.crt");
     key = directory.resolve("member.key");
     authorities = directory.resolve("authorities.crt");
+  }
+
+  /** Made once for all tests, because finding an RSA key takes seconds. */
+  private static X509Bundle shared(Algorithm algorithm) throws Exception {
+    if (!SHARED.containsKey(algorithm)) {
+      SHARED.put(algorithm, make(algorithm));
+    }
+    return SHARED.get(algorithm);
   }
 
   private static X509Bundle make(Algorithm algorithm) throws Exception {
@@ -76,7 +87,7 @@ class CertificatesTest {
       value = Algorithm.class,
       names = {"ecp256", "ecp384", "rsa2048", "rsa4096", "ed25519"})
   void keysOfEachKindAreRead(Algorithm algorithm) throws Exception {
-    X509Bundle bundle = make(algorithm);
+    X509Bundle bundle = shared(algorithm);
     Certificates certificates = read(bundle, bundle.getPrivateKeyPEM());
     String type = bundle.getKeyPair().getPublic().getAlgorithm();
     assertThat(chosenKey(certificates, type).getEncoded())
@@ -90,7 +101,7 @@ class CertificatesTest {
   @ParameterizedTest
   @CsvSource({"rsa2048, RSA", "rsa4096, RSA", "ecp256, EC", "ecp384, EC"})
   void keysInTheFormOfTheirAlgorithmAreReadToo(Algorithm algorithm, String type) throws Exception {
-    X509Bundle bundle = make(algorithm);
+    X509Bundle bundle = shared(algorithm);
     byte[] bare =
         PrivateKeyInfo.getInstance(bundle.getKeyPair().getPrivate().getEncoded())
             .parsePrivateKey()
@@ -245,7 +256,7 @@ class CertificatesTest {
     assertThatThrownBy(() -> read(bundle, make(Algorithm.ecp256).getPrivateKeyPEM()))
         .hasMessageContaining("member.key")
         .hasMessageContaining("not that of its certificate");
-    assertThatThrownBy(() -> read(bundle, make(Algorithm.rsa2048).getPrivateKeyPEM()))
+    assertThatThrownBy(() -> read(bundle, shared(Algorithm.rsa2048).getPrivateKeyPEM()))
         .hasMessageContaining("member.key")
         .hasMessageContaining("as one for EC");
     assertThatThrownBy(() -> read(bundle, pem.replace("PRIVATE", "ENCRYPTED PRIVATE")))

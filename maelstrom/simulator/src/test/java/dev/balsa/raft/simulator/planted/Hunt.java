@@ -89,11 +89,8 @@ final class Hunt {
    * @throws IllegalStateException if the change does not compile
    */
   Find run(Duration cpuAtMost, Optional<Find> recorded) throws IOException, InterruptedException {
-    // The compiler's file manager is shared.
-    synchronized (PlantedRun.class) {
-      if (!PlantedRun.compile(change, directory)) {
-        throw new IllegalStateException(change + ": does not compile");
-      }
+    if (!PlantedRun.compile(change, directory)) {
+      throw new IllegalStateException(change + ": does not compile");
     }
     if (recorded.isEmpty()) {
       return search(cpuAtMost, false);
