@@ -170,14 +170,15 @@ balsa_count_cpus() {
   done <"$1/proc/self/cgroup"
 }
 
-# balsa_choose_compiler quick|optimizing: sets BALSA_COMPILER to a server's JIT options. On one or two CPUs the optimizing compiler takes
-# half of the machine for a minute or more. There it inlines less or, with `quick`, is left out unless the user tunes a compiler.
+# balsa_choose_compiler MEMBERS: sets BALSA_COMPILER to the JIT options of a server, of which MEMBERS share this machine. On one or
+# two CPUs the optimizing compiler takes half of the machine for up to a minute, so it inlines less. With more members than CPUs
+# it is left out, unless the user tunes a compiler: that speeds up the first seconds, but lowers the peak.
 # shellcheck disable=SC2034 # for the caller
 balsa_choose_compiler() {
   BALSA_COMPILER=()
   balsa_count_cpus ''
   [ "$BALSA_CPUS" -le 2 ] || return 0
-  if [ "$1" = quick ] && ! balsa_user_chose '-Xcomp|-XX:[+-]?[[:alnum:]]*(Tier|Inline|CompilationMode|JVMCI|Graal)'; then
+  if [ "$1" -gt "$BALSA_CPUS" ] && ! balsa_user_chose '-Xcomp|-XX:[+-]?[[:alnum:]]*(Tier|Inline|CompilationMode|JVMCI|Graal)'; then
     BALSA_COMPILER=(-XX:TieredStopAtLevel=1)
   else
     BALSA_COMPILER=(-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4)

@@ -78,7 +78,8 @@ public final class PlantedRun {
   }
 
   /** Compiles the changed file alone, into {@code directory}; whether it compiles. */
-  public static synchronized boolean compile(PlantedChange change, Path directory) throws IOException {
+  public static synchronized boolean compile(PlantedChange change, Path directory)
+      throws IOException {
     PlantedChange.Changed changed = change.applyTo(ScenarioTags.root());
     Path source =
         Files.writeString(directory.resolve(changed.file().getFileName()), changed.source());

@@ -19,6 +19,11 @@ class JvmOptionsTest {
   private static final String KV = "examples/kv/bin/balsa-kv";
   private static final String INLINE_LESS = "-XX:FreqInlineSize=50 -XX:MaxInlineLevel=4";
 
+  private static final String QUICK = "-XX:TieredStopAtLevel=1";
+  private static final String LOCAL_PEERS =
+      "a=http://127.0.0.1:1,b=http://localhost:2,c=http://[::1]:3";
+  private static final String LOCAL = "--initial-cluster=" + LOCAL_PEERS;
+
   @TempDir private Path home;
 
   @BeforeEach
@@ -83,13 +88,24 @@ class JvmOptionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    KV + ", run, 2, '', -XX:TieredStopAtLevel=1",
+    KV + ", run, 1, '', " + INLINE_LESS,
     KV + ", run, 3, '', ''",
-    KV + ", --listen-peer-urls=https://localhost:2380, 1, '', " + INLINE_LESS,
-    KV + ", --config-file, 2, '', " + INLINE_LESS,
-    KV + ", run, 2, -XX:TieredStopAtLevel=4, " + INLINE_LESS,
-    KV + ", run, 2, -XX:-TieredCompilation, " + INLINE_LESS,
-    KV + ", run, 2, -XX:MaxInlineLevel=9, -XX:FreqInlineSize=50",
+    KV + ", '" + LOCAL + "', 2, '', " + QUICK,
+    KV + ", '-initial-cluster " + LOCAL_PEERS + " --initial-cluster-state=new', 2, '', " + QUICK,
+    KV + ", '" + LOCAL + "', 3, '', ''",
+    KV + ", '--initial-cluster=a=http://localhost:1,b=http://localhost:2', 2, '', " + INLINE_LESS,
+    KV + ", '--initial-cluster=a=http://localhost:1,b=http://localhost:2', 1, '', " + QUICK,
+    KV
+        + ", '--initial-cluster=a=http://a:1,b=http://localhost.b:1,c=http://c:1', 1, '', "
+        + INLINE_LESS,
+    KV
+        + ", '--listen-client-urls=http://localhost:1 --listen-peer-urls=http://localhost:2', 1, '', "
+        + INLINE_LESS,
+    KV + ", '" + LOCAL + " --listen-client-urls=https://localhost:4', 1, '', " + INLINE_LESS,
+    KV + ", '" + LOCAL + " --config-file', 2, '', " + INLINE_LESS,
+    KV + ", '" + LOCAL + "', 2, -XX:TieredStopAtLevel=4, " + INLINE_LESS,
+    KV + ", '" + LOCAL + "', 2, -XX:-TieredCompilation, " + INLINE_LESS,
+    KV + ", '" + LOCAL + "', 2, -XX:MaxInlineLevel=9, -XX:FreqInlineSize=50",
     "examples/counter/bin/counter, 1, 2, '', " + INLINE_LESS,
     "examples/ledger/bin/ledger, member, 2, '', " + INLINE_LESS,
     "examples/jobs/bin/jobs, host, 2, '', " + INLINE_LESS,
