@@ -36,7 +36,9 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProtobufMessageCodecTest {
   private static final Route ROUTE = new Route(new MemberId(1, 17), new MemberId(2, 0));
@@ -174,6 +176,61 @@ class ProtobufMessageCodecTest {
         .hasMessage("1 types for 2 payloads");
   }
 
+  @ParameterizedTest
+  @CsvSource({"2, 1, 1", "1, 2, 1", "1, 1, 2", "0, 1, 1", "1, 0, 1", "1, 1, 0"})
+  void eachColumnOfEntriesMustMatchTheChecksums(int terms, int types, int lengths) {
+    Wire.AppendEntries.Builder append =
+        Wire.AppendEntries.newBuilder()
+            .addAllEntryTerm(Collections.nCopies(terms, 1L))
+            .addAllEntryType(Collections.nCopies(types, 1))
+            .addAllPayloadLength(Collections.nCopies(lengths, 0))
+            .addPayloadCrc(Entry.checksum(new byte[0]));
+    assertMalformed(frame(route().setAppendEntries(append).build().toByteArray()).array());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void theLengthsOfProposalsMustMatchTheChecksums(int lengths) {
+    Wire.Propose.Builder propose =
+        Wire.Propose.newBuilder()
+            .addAllPayloadLength(Collections.nCopies(lengths, 0))
+            .addPayloadCrc(Entry.checksum(new byte[0]));
+    assertMalformed(frame(route().setPropose(propose).build().toByteArray()).array());
+  }
+
+  @Test
+  void aPartialChecksumIsMalformed() {
+    ByteString threeBytes = ByteString.copyFrom(new byte[3]);
+    UnknownFieldSet entries = field(Wire.AppendEntries.PAYLOAD_CRC_FIELD_NUMBER, threeBytes);
+    assertMalformedBody(Wire.Envelope.APPEND_ENTRIES_FIELD_NUMBER, entries.toByteString());
+    UnknownFieldSet proposals = field(Wire.Propose.PAYLOAD_CRC_FIELD_NUMBER, threeBytes);
+    assertMalformedBody(Wire.Envelope.PROPOSE_FIELD_NUMBER, proposals.toByteString());
+  }
+
+  @Test
+  void negativeLengthsAreMalformed() {
+    // -2^31 as a varint of ten bytes.
+    String negative = "80808080f8ffffffff01";
+    // Field 3 of a Propose is the column of lengths, and field 4 that of checksums.
+    String asColumnLength = "1a" + negative + "220400000000";
+    String asPayloadLength = "1a0a" + negative + "220400000000";
+    assertMalformedBody(Wire.Envelope.PROPOSE_FIELD_NUMBER, ByteString.fromHex(asColumnLength));
+    assertMalformedBody(Wire.Envelope.PROPOSE_FIELD_NUMBER, ByteString.fromHex(asPayloadLength));
+  }
+
+  @Test
+  void anUnknownFieldAfterTheColumnsIsIgnored() throws Exception {
+    byte[] payload = {1, 2, 3};
+    Wire.Propose.Builder propose =
+        Wire.Propose.newBuilder()
+            .addPayloadLength(payload.length)
+            .addPayloadCrc(Entry.checksum(payload))
+            .setUnknownFields(field(15, ByteString.EMPTY));
+    byte[] head = route().setPropose(propose).build().toByteArray();
+    Propose read = (Propose) codec.decode(frame(head, payload)).message();
+    assertThat(read.payloads()).containsExactly(payload);
+  }
+
   @Test
   @Tag("S11")
   void tooManyPayloadsAreRefusedOnBothSides() {
@@ -245,6 +302,17 @@ class ProtobufMessageCodecTest {
 
   private static Wire.Envelope.Builder route() {
     return Wire.Envelope.newBuilder().setGroup(1).setFromId(1).setToId(2);
+  }
+
+  private static UnknownFieldSet field(int number, ByteString content) {
+    UnknownFieldSet.Field field =
+        UnknownFieldSet.Field.newBuilder().addLengthDelimited(content).build();
+    return UnknownFieldSet.newBuilder().addField(number, field).build();
+  }
+
+  private void assertMalformedBody(int type, ByteString body) {
+    Wire.Envelope head = route().setUnknownFields(field(type, body)).build();
+    assertMalformed(frame(head.toByteArray()).array());
   }
 
   private static ByteBuffer frame(byte[] head, byte... payloads) {
