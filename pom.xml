@@ -36,6 +36,9 @@
   </scm>
 
   <modules>
+    <module>raft-core/algorithm</module>
+    <module>raft-core/host</module>
+    <module>raft-core/service</module>
     <module>raft-core</module>
     <module>raft-storage-wal</module>
     <module>raft-transport-netty</module>
@@ -146,13 +149,15 @@
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
     <skipE2e>false</skipE2e>
-    <!-- The tags of the tests to leave out. -Dtest.left.out=never runs all. -->
-    <test.left.out>extended</test.left.out>
-    <!--
-      Without "exports": it demands "requires transitive" for the JSpecify annotations on public classes, and then every
-      modular application would need JSpecify to compile. ExportedApiTest checks what that lint is for.
-    -->
-    <lint.args>-Xlint:all,-processing,-exports</lint.args>
+    <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. docs/internals/testing.md explains the tags. -->
+    <test.left.out>extended | ((slow | e2e) &amp; !smoke)</test.left.out>
+    <!-- Whether the tests tagged "search" try all their seeds and states, or only a few. -->
+    <full.searches>false</full.searches>
+    <jacoco.skip>true</jacoco.skip>
+    <coverage.check.skip>${jacoco.skip}</coverage.check.skip>
+    <static.checks>false</static.checks>
+    <!-- A newer JDK's new warnings must not keep a user from building Balsa. -->
+    <lint.args>-Xlint:none</lint.args>
     <!-- Error Prone's default checks. With -Werror its warnings fail the build too. -->
     <error-prone.args>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-[^/]*/.*|${unchecked.sources}) -XepOpt:NullAway:OnlyNullMarked=true</error-prone.args>
     <nullaway.jspecify>false</nullaway.jspecify>
@@ -160,6 +165,34 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>raft-algorithm</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>raft-algorithm</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>raft-host</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>raft-host</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
+        <artifactId>raft-service</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
         <artifactId>raft-core</artifactId>
@@ -421,6 +454,9 @@
             <argLine>@{coverage.agent} ${test.jvm.args} -XX:+UseSerialGC ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.left.out}</excludedGroups>
+            <systemPropertyVariables>
+              <full.searches>${full.searches}</full.searches>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <configurationParameters>
@@ -457,9 +493,94 @@
             </execution>
           </executions>
         </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-source-plugin</artifactId>
+          <version>${maven-source-plugin.version}</version>
+          <executions>
+            <execution>
+              <id>attach-sources</id>
+              <goals>
+                <goal>jar-no-fork</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <version>${maven-javadoc-plugin.version}</version>
+          <configuration>
+            <doclint>all,-missing</doclint>
+            <failOnWarnings>true</failOnWarnings>
+            <notimestamp>true</notimestamp>
+            <quiet>true</quiet>
+            <!-- Generated from schemas, which are their documentation. -->
+            <excludePackageNames>*.proto</excludePackageNames>
+            <additionalJOptions>
+              <option>-J${quick.compiler}</option>
+              <option>-J-XX:+UseSerialGC</option>
+            </additionalJOptions>
+          </configuration>
+          <executions>
+            <execution>
+              <id>attach-javadocs</id>
+              <goals>
+                <goal>jar</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>${spotless-maven-plugin.version}</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/*/java/**/*.java</include>
+              </includes>
+              <googleJavaFormat>
+                <version>${google-java-format.version}</version>
+              </googleJavaFormat>
+              <licenseHeader>
+                <content>// SPDX-License-Identifier: Apache-2.0</content>
+                <delimiter>(package|import|module|open|/\*\*|@)</delimiter>
+              </licenseHeader>
+            </java>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>check</goal>
+              </goals>
+              <phase>validate</phase>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The next build with -Pall then compiles these classes again. -->
+            <id>mark-classes-unchecked</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${static.checks}</skip>
+              <target>
+                <touch file="${project.build.directory}/unchecked" mkdirs="true"/>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
@@ -501,25 +622,59 @@
             <arg>--should-stop=ifError=FLOW</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
-    <!-- Static checks, sources and javadoc. In a profile, so that a fast build does not even download their plugins. -->
+    <!-- mvn verify -Pall: also static checks, coverage, sources, javadoc, long searches and all end-to-end tests. -->
     <profile>
-      <id>full</id>
-      <activation>
-        <property>
-          <name>!balsa.fast</name>
-        </property>
-      </activation>
+      <id>all</id>
+      <properties>
+        <test.left.out>extended</test.left.out>
+        <full.searches>true</full.searches>
+        <static.checks>true</static.checks>
+        <jacoco.skip>false</jacoco.skip>
+        <!--
+          Without "exports": it demands "requires transitive" for the JSpecify annotations on public classes, and then every
+          modular application would need JSpecify to compile. ExportedApiTest checks what that lint is for.
+        -->
+        <lint.args>-Xlint:all,-processing,-exports</lint.args>
+      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-antrun-plugin</artifactId>
             <executions>
+              <execution>
+                <!-- The static checks run inside the compiler, which would take unchecked classes as up to date. -->
+                <id>delete-unchecked-classes</id>
+                <phase>initialize</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <target>
+                    <delete>
+                      <fileset dir="${project.build.directory}" includes="classes/** test-classes/**" erroronmissingdir="false">
+                        <present targetdir="${project.build.directory}">
+                          <mergemapper to="unchecked"/>
+                        </present>
+                      </fileset>
+                    </delete>
+                    <delete file="${project.build.directory}/unchecked"/>
+                  </target>
+                </configuration>
+              </execution>
               <execution>
                 <!--
                   Turns .mvn/unchecked-sources.txt into the regular expression "unchecked.sources". A listed file that is gone
@@ -593,7 +748,6 @@
               <execution>
                 <id>default-testCompile</id>
                 <configuration>
-                  <useModulePath>false</useModulePath>
                   <compilerArgs combine.children="append">
                     <arg>${error-prone.args} -Xep:NullAway:OFF -Xep:RequireExplicitNullMarking:OFF</arg>
                   </compilerArgs>
@@ -604,64 +758,14 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>${maven-source-plugin.version}</version>
-            <executions>
-              <execution>
-                <id>attach-sources</id>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
-            <version>${maven-javadoc-plugin.version}</version>
-            <configuration>
-              <doclint>all,-missing</doclint>
-              <failOnWarnings>true</failOnWarnings>
-              <notimestamp>true</notimestamp>
-              <quiet>true</quiet>
-              <!-- Generated from schemas, which are their documentation. -->
-              <excludePackageNames>*.proto</excludePackageNames>
-              <additionalJOptions>
-                <option>-J${quick.compiler}</option>
-                <option>-J-XX:+UseSerialGC</option>
-              </additionalJOptions>
-            </configuration>
-            <executions>
-              <execution>
-                <id>attach-javadocs</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>${spotless-maven-plugin.version}</version>
-            <configuration>
-              <java>
-                <googleJavaFormat>
-                  <version>${google-java-format.version}</version>
-                </googleJavaFormat>
-                <licenseHeader>
-                  <content>// SPDX-License-Identifier: Apache-2.0</content>
-                  <delimiter>(package|import|module|open|/\*\*|@)</delimiter>
-                </licenseHeader>
-              </java>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <phase>validate</phase>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>
@@ -677,81 +781,9 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
         <skipE2e>true</skipE2e>
-        <jacoco.skip>true</jacoco.skip>
-        <!-- A newer JDK's new warnings must not keep a user from running Balsa. -->
-        <lint.args>-Xlint:none</lint.args>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>mark-classes-unchecked</id>
-                <phase>initialize</phase>
-                <goals>
-                  <goal>run</goal>
-                </goals>
-                <configuration>
-                  <target>
-                    <touch file="${project.build.directory}/unchecked" mkdirs="true"/>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- The static checks run inside the compiler, which would take the classes of a fast build as up to date. -->
-    <profile>
-      <id>full-after-fast</id>
-      <activation>
-        <property>
-          <name>!balsa.fast</name>
-        </property>
-        <file>
-          <exists>${basedir}/target/unchecked</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-antrun-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>delete-unchecked-classes</id>
-                <phase>initialize</phase>
-                <goals>
-                  <goal>run</goal>
-                </goals>
-                <configuration>
-                  <target>
-                    <delete dir="${project.build.outputDirectory}"/>
-                    <delete file="${project.build.directory}/unchecked"/>
-                  </target>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <!-- mvn -Pquick test: the unit tests without long searches, tests tagged "slow" and coverage. -->
-    <profile>
-      <id>quick</id>
-      <properties>
-        <test.left.out>slow,extended</test.left.out>
-        <surefire.excludesFile>${maven.multiModuleProjectDirectory}/.ci/searches.txt</surefire.excludesFile>
-        <test.compiler>${quick.compiler}</test.compiler>
-        <search.compiler>${quick.compiler}</search.compiler>
-        <jacoco.skip>true</jacoco.skip>
-        <skipE2e>true</skipE2e>
       </properties>
     </profile>
-    <!-- Tests that are chosen with -Dtest print to the console. -->
+    <!-- Tests that are chosen with -Dtest run in full, also if they are slow, and print to the console. -->
     <profile>
       <id>chosen-tests</id>
       <activation>
@@ -760,6 +792,9 @@
         </property>
       </activation>
       <properties>
+        <test.left.out>extended</test.left.out>
+        <full.searches>true</full.searches>
+        <coverage.check.skip>true</coverage.check.skip>
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>
     </profile>
@@ -853,6 +888,14 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
           </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>

@@ -14,17 +14,37 @@
   <name>Balsa Raft core</name>
   <description>The Raft algorithm, free of IO, and the host that runs it</description>
 
+  <!-- This module gathers algorithm, host and service into one jar and one JPMS module. It compiles only the descriptor. -->
+
   <properties>
     <release.skip>false</release.skip>
-    <test.forks>2</test.forks>
-    <test.compiler>${search.compiler}</test.compiler>
-    <mutation.threads>2</mutation.threads>
+    <test.compiler>${quick.compiler}</test.compiler>
+    <gathered.sources>${project.build.directory}/generated-sources/gathered</gathered.sources>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
+    </dependency>
+    <!-- These make Maven build the three parts first. Their scope keeps them from users, who get their classes in this jar. -->
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-algorithm</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-host</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>raft-service</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>net.jqwik</groupId>
@@ -37,7 +57,7 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <!-- Starts the tests of one scenario against a core with a bug planted in it. -->
+      <!-- Runs the tests of one rule against a core with an injected bug. -->
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-launcher</artifactId>
       <scope>test</scope>
@@ -50,39 +70,66 @@
   </dependencies>
 
   <build>
+    <!-- For the source and javadoc jars, and for IDEs. -->
+    <sourceDirectory>${gathered.sources}</sourceDirectory>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- Thousands of groups log their elections. The output is in target/surefire-reports. -->
-          <redirectTestOutputToFile>true</redirectTestOutputToFile>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-resources-plugin</artifactId>
+        <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <id>copy-license-for-test-jar</id>
-            <phase>process-test-resources</phase>
+            <id>gather-main</id>
+            <phase>generate-sources</phase>
             <goals>
-              <goal>copy-resources</goal>
+              <goal>run</goal>
             </goals>
             <configuration>
-              <outputDirectory>${project.build.testOutputDirectory}/META-INF</outputDirectory>
-              <resources>
-                <resource>
-                  <directory>${maven.multiModuleProjectDirectory}</directory>
-                  <includes>
-                    <include>LICENSE</include>
-                    <include>NOTICE</include>
-                  </includes>
-                </resource>
-              </resources>
+              <!-- "sync" also removes the copy of a file that has been deleted. -->
+              <target>
+                <sync todir="${gathered.sources}" granularity="0">
+                  <fileset dir="src/main/java"/>
+                  <fileset dir="algorithm/src/main/java" excludes="module-info.java"/>
+                  <fileset dir="host/src/main/java" excludes="module-info.java"/>
+                  <fileset dir="service/src/main/java" excludes="module-info.java"/>
+                </sync>
+                <sync todir="${project.build.outputDirectory}" granularity="0">
+                  <fileset dir="algorithm/target/classes" excludes="module-info.class META-INF/**"/>
+                  <fileset dir="host/target/classes" excludes="module-info.class META-INF/**"/>
+                  <fileset dir="service/target/classes" excludes="module-info.class META-INF/**"/>
+                  <preserveintarget includes="module-info.class META-INF/**"/>
+                </sync>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
+            <id>gather-test-fixtures</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy todir="${project.build.testOutputDirectory}" granularity="0" includeEmptyDirs="false">
+                  <fileset dir="algorithm/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
+                  <fileset dir="host/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
+                  <fileset dir="service/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
+                </copy>
+                <copy todir="${project.build.testOutputDirectory}/META-INF">
+                  <fileset dir="${maven.multiModuleProjectDirectory}" includes="LICENSE NOTICE"/>
+                </copy>
+              </target>
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <includes>
+            <include>module-info.java</include>
+          </includes>
+        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -96,149 +143,6 @@
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <!-- The pure packages are covered whole: every line and every branch. Held by `verify`. -->
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <version>${jacoco.version}</version>
-        <configuration>
-          <propertyName>coverage.agent</propertyName>
-          <includes>
-            <include>dev/balsa/raft/*</include>
-            <include>dev/balsa/raft/engine/*</include>
-            <include>dev/balsa/raft/log/*</include>
-            <include>dev/balsa/raft/membership/*</include>
-            <include>dev/balsa/raft/message/*</include>
-            <include>dev/balsa/raft/model/*</include>
-            <include>dev/balsa/raft/lease/*</include>
-            <include>dev/balsa/raft/quorum/*</include>
-            <include>dev/balsa/raft/state/*</include>
-            <include>dev/balsa/raft/trace/*</include>
-            <include>dev/balsa/raft/tracker/*</include>
-          </includes>
-        </configuration>
-        <executions>
-          <execution>
-            <goals>
-              <goal>prepare-agent</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>dev.balsa.raft.*</include>
-              </includes>
-              <!-- Where the long searches spend their time, and the broken cores that they load. -->
-              <excludes>
-                <exclude>dev.balsa.raft.explorer.*</exclude>
-                <exclude>dev.balsa.raft.fuzz.*</exclude>
-                <exclude>dev.balsa.raft.node.*</exclude>
-                <exclude>dev.balsa.raft.testkit.*</exclude>
-              </excludes>
-              <exclClassLoaders>java.net.URLClassLoader</exclClassLoaders>
-            </configuration>
-          </execution>
-          <execution>
-            <id>report</id>
-            <phase>test</phase>
-            <goals>
-              <goal>report</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <!-- Run by .ci/mutation; takes long. -->
-        <groupId>org.pitest</groupId>
-        <artifactId>pitest-maven</artifactId>
-        <version>${pitest.version}</version>
-        <dependencies>
-          <dependency>
-            <groupId>org.pitest</groupId>
-            <artifactId>pitest-junit5-plugin</artifactId>
-            <version>${pitest-junit5.version}</version>
-          </dependency>
-        </dependencies>
-        <configuration>
-          <targetClasses>
-            <param>dev.balsa.raft.RawNode</param>
-            <param>dev.balsa.raft.engine.*</param>
-            <param>dev.balsa.raft.log.*</param>
-            <param>dev.balsa.raft.membership.*</param>
-            <param>dev.balsa.raft.message.*</param>
-            <param>dev.balsa.raft.model.*</param>
-            <param>dev.balsa.raft.quorum.*</param>
-            <param>dev.balsa.raft.state.*</param>
-            <param>dev.balsa.raft.tracker.*</param>
-          </targetClasses>
-          <targetTests>
-            <param>dev.balsa.raft.*</param>
-          </targetTests>
-          <excludedTestClasses>
-            <param>dev.balsa.raft.architecture.*</param>
-            <param>dev.balsa.raft.contract.*</param>
-            <param>dev.balsa.raft.embedding.*</param>
-            <param>dev.balsa.raft.explorer.*</param>
-            <param>dev.balsa.raft.fuzz.*</param>
-            <param>dev.balsa.raft.node.*</param>
-            <param>dev.balsa.raft.planted.*</param>
-          </excludedTestClasses>
-          <threads>${mutation.threads}</threads>
-          <timeoutConstant>8000</timeoutConstant>
-          <timestampedReports>false</timestampedReports>
-          <outputFormats>
-            <param>XML</param>
-            <param>CSV</param>
-            <param>HTML</param>
-          </outputFormats>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Only when all tests have run: some of them (-Dtest=...) cover a part. -->
-      <id>coverage-check</id>
-      <activation>
-        <property>
-          <name>!test</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.jacoco</groupId>
-            <artifactId>jacoco-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>check</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-                <configuration>
-                  <rules>
-                    <rule>
-                      <element>BUNDLE</element>
-                      <limits>
-                        <limit>
-                          <counter>LINE</counter>
-                          <value>COVEREDRATIO</value>
-                          <minimum>1.00</minimum>
-                        </limit>
-                        <limit>
-                          <counter>BRANCH</counter>
-                          <value>COVEREDRATIO</value>
-                          <minimum>1.00</minimum>
-                        </limit>
-                      </limits>
-                    </rule>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

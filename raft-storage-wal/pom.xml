@@ -132,13 +132,7 @@
 
   <profiles>
     <profile>
-      <!-- Only when all tests have run: some of them (-Dtest=...) cover a part. -->
-      <id>coverage-check</id>
-      <activation>
-        <property>
-          <name>!test</name>
-        </property>
-      </activation>
+      <id>all</id>
       <build>
         <plugins>
           <plugin>
@@ -152,6 +146,7 @@
                   <goal>check</goal>
                 </goals>
                 <configuration>
+                  <skip>${coverage.check.skip}</skip>
                   <rules>
                     <rule>
                       <element>BUNDLE</element>

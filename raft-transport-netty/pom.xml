@@ -17,8 +17,6 @@
   <properties>
     <release.skip>false</release.skip>
     <test.forks>2</test.forks>
-    <!-- TLS differs between JDKs, so CI runs the slow tests of this module on each. -->
-    <transport.left.out>${test.left.out}</transport.left.out>
   </properties>
 
   <dependencies>
@@ -68,13 +66,6 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <excludedGroups>${transport.left.out}</excludedGroups>
-        </configuration>
-      </plugin>
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>

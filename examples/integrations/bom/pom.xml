@@ -23,6 +23,11 @@
     <dependencies>
       <dependency>
         <groupId>dev.balsa</groupId>
+        <artifactId>raft-algorithm</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.balsa</groupId>
         <artifactId>raft-core</artifactId>
         <version>${project.version}</version>
       </dependency>

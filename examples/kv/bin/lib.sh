@@ -212,6 +212,7 @@ balsa_is_stale() {
   local sources=("$BALSA_ROOT/pom.xml")
   for module; do
     sources+=("$BALSA_ROOT/$module/pom.xml" "$BALSA_ROOT/$module/src/main")
+    [ "$module" != raft-core ] || sources+=("$BALSA_ROOT"/raft-core/{algorithm,host,service}/{pom.xml,src/main})
   done
   # Directories count too: their time tells of a source that was deleted.
   [ -n "$(find "${sources[@]}" -newer "$stamp" -print -quit 2>/dev/null)" ]

@@ -24,7 +24,9 @@ class TroubleshootingPageTest {
                 Manual.sources(
                     "examples/kv",
                     "examples/kv-client",
-                    "raft-core",
+                    "raft-core/algorithm",
+                    "raft-core/host",
+                    "raft-core/service",
                     "raft-storage-wal",
                     "raft-transport-netty"))
             .results()

@@ -6,8 +6,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Announces that this run of a member is about to vote or acknowledge. From then on peers refuse
  * copies of its directory that do not descend from this start. It belongs to no group, and is sent
- * only to peers whose handshake states a {@linkplain dev.balsa.raft.spi.Transport.Handshake#stage
- * stage}.
+ * only to peers whose handshake states a stage ({@code Transport.Handshake.stage}).
  *
  * @param route sender and receiver
  * @param bootEpoch the number of the start

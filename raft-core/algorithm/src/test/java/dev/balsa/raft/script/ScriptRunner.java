@@ -18,8 +18,8 @@ final class ScriptRunner {
   private static final String HELP =
       """
       The trace has changed. If that is meant, let it be written anew and read the diff as a change in behaviour:
-        mvn -pl raft-core test -Dtest=ScriptsTest -Dscripts.rewrite=true
-        git diff raft-core/src/test/resources/scripts
+        mvn -pl raft-core/algorithm test -Dtest=ScriptsTest -Dscripts.rewrite=true
+        git diff raft-core/algorithm/src/test/resources/scripts
       """;
 
   private final boolean rewrites;

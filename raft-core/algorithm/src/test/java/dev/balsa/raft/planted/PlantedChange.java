@@ -96,7 +96,7 @@ public record PlantedChange(
   }
 
   private static Map<Path, List<String>> strippedSources(Path module) {
-    try (Stream<Path> files = Files.walk(module.resolve("src/main/java"))) {
+    try (Stream<Path> files = ScenarioTags.mainSources(module)) {
       return files
           .filter(file -> file.toString().endsWith(".java"))
           .collect(

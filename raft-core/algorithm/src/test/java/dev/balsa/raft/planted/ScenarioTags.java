@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -31,6 +32,19 @@ public final class ScenarioTags {
       at = at.getParent();
     }
     return at;
+  }
+
+  /** The files of a module's main sources. Those of raft-core are in its three parts. */
+  public static Stream<Path> mainSources(Path module) throws IOException {
+    List<String> parts =
+        module.endsWith("raft-core") ? List.of("algorithm", "host", "service") : List.of("");
+    List<Path> sources = new ArrayList<>();
+    for (String part : parts) {
+      try (Stream<Path> files = Files.walk(module.resolve(part).resolve("src/main/java"))) {
+        files.filter(Files::isRegularFile).forEach(sources::add);
+      }
+    }
+    return sources.stream();
   }
 
   /** The names of the classes with each tag, sorted. */

@@ -8,8 +8,8 @@ import org.jspecify.annotations.NullMarked;
  * Asks whether a group has gone on without the sender's log, or answers that. A member needs the
  * answer before it sets a readable log aside, and compares one entry with its first leader after
  * each start. The message changes no term and counts toward no quorum. It is sent only to peers
- * whose handshake states a {@linkplain dev.balsa.raft.spi.Transport.Handshake#stage stage}. An
- * answer repeats the fields of its query.
+ * whose handshake states a stage ({@code Transport.Handshake.stage}). An answer repeats the fields
+ * of its query.
  *
  * @param route sender and receiver; an answer names the incarnation that the group has bound
  * @param term the term that the group must have reached

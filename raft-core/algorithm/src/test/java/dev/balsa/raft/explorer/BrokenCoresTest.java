@@ -29,7 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 class BrokenCoresTest {
   private static final List<PlantedChange> CHANGES =
       PlantedChange.readAll(
-          ScenarioTags.root().resolve("raft-core/src/test/resources/explorer/broken-cores.txt"));
+          ScenarioTags.root()
+              .resolve("raft-core/algorithm/src/test/resources/explorer/broken-cores.txt"));
 
   @TempDir Path directory;
 

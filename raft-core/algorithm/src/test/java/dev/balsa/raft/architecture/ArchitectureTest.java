@@ -4,20 +4,16 @@ package dev.balsa.raft.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.fields;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Collection;
 import java.util.Map;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
 
 /** The house as docs/ARCHITECTURE.md draws it: arrows one way, and a core without side effects. */
 @AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
@@ -206,69 +202,6 @@ class ArchitectureTest {
           "message",
           "model",
           "lease");
-
-  @ArchTest static final ArchRule spi = mayUseOnly("spi", "", "message", "model");
-
-  @ArchTest static final ArchRule backup = mayUseOnly("backup", "spi", "lease");
-
-  @ArchTest
-  static final ArchRule theHostUsesTheCoreByItsDoor =
-      noClasses()
-          .that()
-          .resideInAPackage(ROOT + ".node..")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              ROOT + ".engine..",
-              ROOT + ".log..",
-              ROOT + ".tracker..",
-              ROOT + ".membership..",
-              ROOT + ".quorum..");
-
-  // ---------------------------------------------------------------- threads
-
-  @ArchTest
-  static final ArchRule onlyOnePackageMakesThreadsAndReadsTheClock =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(ROOT + ".node.threads..")
-          .should()
-          .accessTargetWhere(accessOf("java.lang.System", "nanoTime|currentTimeMillis"))
-          .orShould()
-          .accessTargetWhere(accessOf("java.lang.Thread", "<init>|start|sleep|of.*"))
-          .orShould()
-          .accessTargetWhere(accessOf("java.util.concurrent.Executors", ".*"))
-          .orShould()
-          .accessTargetWhere(accessOf("java.util.concurrent.locks.LockSupport", "park.*"))
-          .orShould()
-          .accessTargetWhere(
-              accessOf("java.time.(Instant|LocalDateTime|ZonedDateTime|Clock)", "now|system.*"));
-
-  /** On two cores the default executor starts a thread for each task. */
-  @ArchTest
-  static final ArchRule nothingUsesTheDefaultExecutorOfFutures =
-      noClasses()
-          .should()
-          .accessTargetWhere(
-              DescribedPredicate.describe(
-                  "a future's method without an executor",
-                  access ->
-                      access.getTargetOwner().isAssignableTo(CompletionStage.class)
-                          && (access.getName().matches("orTimeout|completeOnTimeout")
-                              || (access.getName().endsWith("Async")
-                                  && !takesAnExecutor(access)))));
-
-  private static boolean takesAnExecutor(JavaAccess<?> access) {
-    return access instanceof JavaMethodCall call
-        && call.getTarget().getRawParameterTypes().stream()
-            .anyMatch(type -> type.isEquivalentTo(Executor.class));
-  }
-
-  // ---------------------------------------------------------------- names
-
-  @ArchTest
-  static final ArchRule noPublicMethodIsAGetter =
-      noMethods().that().arePublic().should().haveNameMatching("get[A-Z].*");
 
   private static DescribedPredicate<JavaAccess<?>> accessOf(String owner, String member) {
     return DescribedPredicate.describe(

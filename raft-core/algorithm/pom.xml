@@ -1,0 +1,180 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>dev.balsa</groupId>
+    <artifactId>balsa</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
+  </parent>
+
+  <artifactId>raft-algorithm</artifactId>
+  <name>Balsa Raft algorithm</name>
+  <description>The Raft algorithm alone: deterministic, free of I/O, and without dependencies</description>
+
+  <properties>
+    <release.skip>false</release.skip>
+    <test.forks>2</test.forks>
+    <test.compiler>${search.compiler}</test.compiler>
+    <mutation.threads>2</mutation.threads>
+  </properties>
+
+  <dependencies>
+    <dependency>
+      <groupId>net.jqwik</groupId>
+      <artifactId>jqwik</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.tngtech.archunit</groupId>
+      <artifactId>archunit-junit5</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- Runs the tests of one rule against a core with an injected bug. -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The fixtures that the tests of other modules share. -->
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- With -Pall, the tests must cover every line and every branch. -->
+        <groupId>org.jacoco</groupId>
+        <artifactId>jacoco-maven-plugin</artifactId>
+        <version>${jacoco.version}</version>
+        <configuration>
+          <propertyName>coverage.agent</propertyName>
+        </configuration>
+        <executions>
+          <execution>
+            <goals>
+              <goal>prepare-agent</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>dev.balsa.raft.*</include>
+              </includes>
+              <!-- Where the long searches spend their time, and the broken cores that they load. -->
+              <excludes>
+                <exclude>dev.balsa.raft.explorer.*</exclude>
+                <exclude>dev.balsa.raft.fuzz.*</exclude>
+                <exclude>dev.balsa.raft.testkit.*</exclude>
+              </excludes>
+              <exclClassLoaders>java.net.URLClassLoader</exclClassLoaders>
+            </configuration>
+          </execution>
+          <execution>
+            <id>report</id>
+            <phase>test</phase>
+            <goals>
+              <goal>report</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- Run by .ci/mutation; takes long. -->
+        <groupId>org.pitest</groupId>
+        <artifactId>pitest-maven</artifactId>
+        <version>${pitest.version}</version>
+        <dependencies>
+          <dependency>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-junit5-plugin</artifactId>
+            <version>${pitest-junit5.version}</version>
+          </dependency>
+        </dependencies>
+        <configuration>
+          <targetClasses>
+            <param>dev.balsa.raft.RawNode</param>
+            <param>dev.balsa.raft.engine.*</param>
+            <param>dev.balsa.raft.log.*</param>
+            <param>dev.balsa.raft.membership.*</param>
+            <param>dev.balsa.raft.message.*</param>
+            <param>dev.balsa.raft.model.*</param>
+            <param>dev.balsa.raft.quorum.*</param>
+            <param>dev.balsa.raft.state.*</param>
+            <param>dev.balsa.raft.tracker.*</param>
+          </targetClasses>
+          <targetTests>
+            <param>dev.balsa.raft.*</param>
+          </targetTests>
+          <excludedTestClasses>
+            <param>dev.balsa.raft.architecture.*</param>
+            <param>dev.balsa.raft.explorer.*</param>
+            <param>dev.balsa.raft.fuzz.*</param>
+            <param>dev.balsa.raft.planted.*</param>
+          </excludedTestClasses>
+          <threads>${mutation.threads}</threads>
+          <timeoutConstant>8000</timeoutConstant>
+          <timestampedReports>false</timestampedReports>
+          <outputFormats>
+            <param>XML</param>
+            <param>CSV</param>
+            <param>HTML</param>
+          </outputFormats>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+
+  <profiles>
+    <profile>
+      <id>all</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <configuration>
+                  <skip>${coverage.check.skip}</skip>
+                  <rules>
+                    <rule>
+                      <element>BUNDLE</element>
+                      <limits>
+                        <limit>
+                          <counter>LINE</counter>
+                          <value>COVEREDRATIO</value>
+                          <minimum>1.00</minimum>
+                        </limit>
+                        <limit>
+                          <counter>BRANCH</counter>
+                          <value>COVEREDRATIO</value>
+                          <minimum>1.00</minimum>
+                        </limit>
+                      </limits>
+                    </rule>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+</project>

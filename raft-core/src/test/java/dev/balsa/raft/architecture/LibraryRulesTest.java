@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.architecture;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaMethodCall;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchRule;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/** The rules for the whole jar. The algorithm's own are in its {@code ArchitectureTest}. */
+@AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
+class LibraryRulesTest {
+  private static final String ROOT = "dev.balsa.raft";
+
+  @ArchTest static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..");
+
+  @ArchTest static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..");
+
+  @ArchTest
+  static final ArchRule theHostUsesOnlyThePublicAlgorithm =
+      noClasses()
+          .that()
+          .resideInAPackage(ROOT + ".node..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              ROOT + ".engine..",
+              ROOT + ".log..",
+              ROOT + ".tracker..",
+              ROOT + ".membership..",
+              ROOT + ".quorum..");
+
+  @ArchTest
+  static final ArchRule onlyOnePackageMakesThreadsAndReadsTheClock =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(ROOT + ".node.threads..")
+          .should()
+          .accessTargetWhere(accessOf("java.lang.System", "nanoTime|currentTimeMillis"))
+          .orShould()
+          .accessTargetWhere(accessOf("java.lang.Thread", "<init>|start|sleep|of.*"))
+          .orShould()
+          .accessTargetWhere(accessOf("java.util.concurrent.Executors", ".*"))
+          .orShould()
+          .accessTargetWhere(accessOf("java.util.concurrent.locks.LockSupport", "park.*"))
+          .orShould()
+          .accessTargetWhere(
+              accessOf("java.time.(Instant|LocalDateTime|ZonedDateTime|Clock)", "now|system.*"));
+
+  /** On two cores the default executor starts a thread for each task. */
+  @ArchTest
+  static final ArchRule nothingUsesTheDefaultExecutorOfFutures =
+      noClasses()
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "a future's method without an executor",
+                  access ->
+                      access.getTargetOwner().isAssignableTo(CompletionStage.class)
+                          && (access.getName().matches("orTimeout|completeOnTimeout")
+                              || (access.getName().endsWith("Async")
+                                  && !takesAnExecutor(access)))));
+
+  private static boolean takesAnExecutor(JavaAccess<?> access) {
+    return access instanceof JavaMethodCall call
+        && call.getTarget().getRawParameterTypes().stream()
+            .anyMatch(type -> type.isEquivalentTo(Executor.class));
+  }
+
+  @ArchTest
+  static final ArchRule noPublicMethodIsAGetter =
+      noMethods().that().arePublic().should().haveNameMatching("get[A-Z].*");
+
+  /** The packages are named by what follows the root package. */
+  private static ArchRule mayUseOnly(String from, String... others) {
+    String[] allowed =
+        Stream.concat(
+                Stream.of(ROOT + from, "java..", "org.jspecify.."),
+                Stream.of(others).map(name -> ROOT + name))
+            .toArray(String[]::new);
+    return classes()
+        .that()
+        .resideInAPackage(ROOT + from)
+        .should()
+        .onlyDependOnClassesThat(
+            JavaClass.Predicates.resideInAnyPackage(allowed)
+                .or(
+                    DescribedPredicate.describe(
+                        "primitives", used -> used.getPackageName().isEmpty())));
+  }
+
+  private static DescribedPredicate<JavaAccess<?>> accessOf(String owner, String member) {
+    return DescribedPredicate.describe(
+        owner + "." + member,
+        access ->
+            access.getTargetOwner().getFullName().matches(owner)
+                && access.getName().matches(member));
+  }
+}
