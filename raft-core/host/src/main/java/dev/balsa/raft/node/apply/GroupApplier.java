@@ -120,7 +120,7 @@ public final class GroupApplier<R> {
     recovery = new Recovery<>(this, health, loader, ledger, driver);
     ledger.keepOnly(founding.id());
     if (durable != null) {
-      durable.onTransientFailure(recovery::report);
+      durable.corruption().onTransientFailure(recovery::report);
     }
     if (!ledger.isEmpty()) {
       health.applies().add(Task.of(recovery::maybeDiscardDiverged));
@@ -153,7 +153,7 @@ public final class GroupApplier<R> {
   private void onCommitFailed(Throwable cause) {
     if (group.isOut()) {
       LOG.warn("group {}: cannot commit; the next start replays the log", health.id(), cause);
-    } else if (!durable.maybeDiscard(cause)) {
+    } else if (!durable.corruption().maybeDiscard(cause)) {
       if (Failures.isTransient(cause)) {
         recovery.report(cause);
       } else {
@@ -368,7 +368,7 @@ public final class GroupApplier<R> {
 
   /** Returns why the batch's proposals have no outcome. */
   private String onApplyFailed(List<Entry> entries, CommandBatch<R> batch, Throwable cause) {
-    if (durable != null && durable.maybeDiscard(cause)) {
+    if (durable != null && durable.corruption().maybeDiscard(cause)) {
       return REPLACED;
     }
     String what = "the state machine could not apply " + batch.describePosition();

@@ -64,10 +64,10 @@ final class MachineLoader {
         // index.
         if (marker.machineIndex() == snapshot.index()
             || database.storedIndex() < marker.machineIndex()) {
-          database.install(snapshot.index());
+          database.replacer().install(snapshot.index());
         }
       } else {
-        SnapshotInput.read(source, in -> database.importSnapshot(in, snapshot.index()));
+        SnapshotInput.read(source, in -> database.replacer().importSnapshot(in, snapshot.index()));
       }
     }
   }

@@ -247,12 +247,13 @@ final class Recovery<R> {
       startFromSnapshot();
     } else {
       // In a task of its own, because a slow call must be the last thing that a task does.
-      later(step, () -> slowly(durable::reopen, this::onRolledBack, this::onReopenFailed));
+      later(
+          step, () -> slowly(durable.replacer()::reopen, this::onRolledBack, this::onReopenFailed));
     }
   }
 
   private void onReopenFailed(Throwable cause) {
-    if (Objects.requireNonNull(loader.durable).maybeDiscard(cause)) {
+    if (Objects.requireNonNull(loader.durable).corruption().maybeDiscard(cause)) {
       return;
     }
     if (Failures.isTransient(cause)) {

@@ -226,7 +226,7 @@ public final class CheckpointFetch {
   }
 
   /** The steps that follow the manifest. Its own checkpoint shows which files this member has. */
-  private final class Transfer implements DurableMachine.CheckpointListener {
+  private final class Transfer implements Checkpoints.Listener {
     private final SnapshotMetadata snapshot;
     private final long senderTerm;
     private final long digest;
@@ -262,7 +262,7 @@ public final class CheckpointFetch {
       if (machine.storedIndex() == 0) {
         context.snapshotsOf(group.id()).add(Task.of(() -> prepare(null)));
       } else {
-        machine.checkpoint(this);
+        machine.checkpoints().make(this);
       }
     }
 
@@ -301,7 +301,7 @@ public final class CheckpointFetch {
 
     private void abandon(@Nullable Path own, Exception cause) {
       if (own != null) {
-        machine.discard(own);
+        machine.checkpoints().delete(own);
       }
       fail(cause);
     }
@@ -363,7 +363,7 @@ public final class CheckpointFetch {
     private void finish() {
       try {
         // Before the core hears of it, which would give up this member's log and database for it.
-        staging.assemble(machine::verify);
+        staging.assemble(machine.checkpoints()::verify);
       } catch (IOException | RuntimeException e) {
         if (Failures.corruption(e) == null) {
           fail(e);

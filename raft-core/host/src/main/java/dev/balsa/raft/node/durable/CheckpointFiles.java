@@ -37,38 +37,40 @@ public final class CheckpointFiles {
   /** Calls one of the two on a worker, unless the group stops first. For any thread. */
   public static void make(
       DurableMachine machine, Consumer<CheckpointFiles> onMade, Consumer<Exception> onFailed) {
-    machine.checkpoint(
-        new DurableMachine.CheckpointListener() {
-          private volatile long index;
-          private volatile long generation;
+    machine
+        .checkpoints()
+        .make(
+            new Checkpoints.Listener() {
+              private volatile long index;
+              private volatile long generation;
 
-          @Override
-          public void onBegun(long applied) {
-            index = applied;
-            generation = machine.generation();
-          }
+              @Override
+              public void onBegun(long applied) {
+                index = applied;
+                generation = machine.corruption().generation();
+              }
 
-          @Override
-          public void onWritten(Path directory) {
-            CheckpointFiles files;
-            try {
-              files = new CheckpointFiles(machine, directory, index);
-              // Checksums of corrupt pages would make a useless backup look good.
-              machine.verify(directory);
-            } catch (IOException | RuntimeException e) {
-              machine.maybeDiscard(e, generation);
-              machine.discard(directory);
-              onFailed(e);
-              return;
-            }
-            onMade.accept(files);
-          }
+              @Override
+              public void onWritten(Path directory) {
+                CheckpointFiles files;
+                try {
+                  files = new CheckpointFiles(machine, directory, index);
+                  // Checksums of corrupt pages would make a useless backup look good.
+                  machine.checkpoints().verify(directory);
+                } catch (IOException | RuntimeException e) {
+                  machine.corruption().maybeDiscard(e, generation);
+                  machine.checkpoints().delete(directory);
+                  onFailed(e);
+                  return;
+                }
+                onMade.accept(files);
+              }
 
-          @Override
-          public void onFailed(Exception cause) {
-            onFailed.accept(cause);
-          }
-        });
+              @Override
+              public void onFailed(Exception cause) {
+                onFailed.accept(cause);
+              }
+            });
   }
 
   public long index() {
@@ -105,6 +107,6 @@ public final class CheckpointFiles {
 
   /** Not for the loop. */
   public void delete() {
-    machine.discard(directory);
+    machine.checkpoints().delete(directory);
   }
 }

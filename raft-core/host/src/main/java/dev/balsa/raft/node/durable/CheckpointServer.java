@@ -123,7 +123,7 @@ public final class CheckpointServer implements GroupPart {
       isMaking = false;
     } else {
       supply.checkpoint.start();
-      machine.checkpoint(new Making());
+      machine.checkpoints().make(new Making());
     }
   }
 
@@ -133,7 +133,7 @@ public final class CheckpointServer implements GroupPart {
   }
 
   /** One checkpoint on its way from the apply worker over the snapshot worker to the peers. */
-  private final class Making implements DurableMachine.CheckpointListener {
+  private final class Making implements Checkpoints.Listener {
     /** Null if the state is not fit to be served. The loop's. */
     private @Nullable SnapshotMetadata snapshot;
 
@@ -142,7 +142,7 @@ public final class CheckpointServer implements GroupPart {
 
     @Override
     public void onBegun(long index) {
-      generation = machine.generation();
+      generation = machine.corruption().generation();
       group.post(
           () -> {
             // A state that is about to be replaced must not spread to other members.
@@ -218,15 +218,15 @@ public final class CheckpointServer implements GroupPart {
 
     private void verify(Path directory) throws IOException {
       try {
-        machine.verify(directory);
+        machine.checkpoints().verify(directory);
       } catch (IOException | RuntimeException e) {
-        machine.maybeDiscard(e, generation);
+        machine.corruption().maybeDiscard(e, generation);
         throw e;
       }
     }
 
     private void abandon(Path directory, Exception cause) {
-      machine.discard(directory);
+      machine.checkpoints().delete(directory);
       onFailed(cause);
     }
   }
@@ -280,7 +280,9 @@ public final class CheckpointServer implements GroupPart {
   }
 
   private void discard(ServedCheckpoint checkpoint) {
-    context.snapshotsOf(group.id()).add(Task.of(() -> machine.discard(checkpoint.directory())));
+    context
+        .snapshotsOf(group.id())
+        .add(Task.of(() -> machine.checkpoints().delete(checkpoint.directory())));
   }
 
   /** The size of the newest checkpoint that is being served; 0 if there is none. */

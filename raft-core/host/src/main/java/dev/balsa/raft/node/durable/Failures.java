@@ -1,16 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.durable;
 
+import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.TransientStorageException;
+import java.io.Closeable;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Classifies what a durable state machine throws, by its chain of causes. */
+/** Classifies what a state machine throws, by its chain of causes, or logs it at closing. */
 @NullMarked
 public final class Failures {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
   /** A chain of causes can be a cycle. */
   private static final int MAX_DEPTH = 32;
 
@@ -34,6 +40,16 @@ public final class Failures {
   /** Whether the cause can pass. */
   public static boolean isTransient(@Nullable Throwable failure) {
     return find(failure, TransientStorageException.class) != null;
+  }
+
+  /** Logs what closing throws. */
+  public static void closeQuietly(long group, Closeable resource) {
+    try {
+      resource.close();
+    } catch (Throwable e) {
+      // The log has every entry that was not flushed.
+      LOG.warn("group {}: the state machine could not be closed", group, e);
+    }
   }
 
   private static <T extends Throwable> @Nullable T find(@Nullable Throwable from, Class<T> type) {

@@ -27,7 +27,7 @@ public final class Flusher {
   private final GroupHandle group;
   private final GroupCore core;
   private final DurableMachine machine;
-  private CompletableFuture<DurableMachine.Flushed> pending = new CompletableFuture<>();
+  private CompletableFuture<DatabaseFlush.Flushed> pending = new CompletableFuture<>();
   private long patienceTicks;
   private long deadline = Long.MAX_VALUE;
 
@@ -45,8 +45,8 @@ public final class Flusher {
    * @param report an apply task that reports the applied index to the loop
    */
   public void flush(
-      Runnable report, Consumer<DurableMachine.Flushed> onFlushed, Consumer<Throwable> onFailed) {
-    CompletableFuture<DurableMachine.Flushed> result = new CompletableFuture<>();
+      Runnable report, Consumer<DatabaseFlush.Flushed> onFlushed, Consumer<Throwable> onFailed) {
+    CompletableFuture<DatabaseFlush.Flushed> result = new CompletableFuture<>();
     pending = result;
     deadline = group.ticks() + patienceTicks;
     group.touch();
@@ -71,7 +71,7 @@ public final class Flusher {
               public void run() {
                 if (!result.isDone() && !machine.isStopping()) {
                   report.run();
-                  machine.flush(result);
+                  machine.flush().run(result);
                 }
               }
 
@@ -82,7 +82,7 @@ public final class Flusher {
             });
   }
 
-  private @Nullable IOException problemOf(DurableMachine.Flushed flushed) {
+  private @Nullable IOException problemOf(DatabaseFlush.Flushed flushed) {
     Status status = core.status();
     if (flushed.index() <= status.snapshotIndex()) {
 

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.durable.Failures;
 import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.repair.StateRepair;
@@ -227,7 +228,7 @@ final class MachineStart<R> {
     if (opened.storedIndex() < snapshot.index()) {
       Marker marker = applier.markerOf(snapshot);
       if (marker == null || opened.storedIndex() < marker.machineIndex()) {
-        isLost = marker != null && !opened.isReceived(snapshot.index());
+        isLost = marker != null && !opened.replacer().isReceived(snapshot.index());
         if (isLost || !maybeRestore(opened, snapshot)) {
           // No read may find its index reached.
           applier.resumeAt(-1);
@@ -237,7 +238,7 @@ final class MachineStart<R> {
     }
     long applied = Math.max(opened.storedIndex(), snapshot.index());
     applier.resumeAt(applied);
-    opened.freeReceivedUpTo(applied);
+    opened.replacer().freeReceivedUpTo(applied);
     return applied;
   }
 
@@ -251,7 +252,7 @@ final class MachineStart<R> {
       applier.restoreFrom(snapshot);
       return true;
     } catch (IOException | RuntimeException e) {
-      if (opened.isInstallFailure(e) && opened.maybeDiscard(e)) {
+      if (opened.replacer().isInstallFailure(e) && opened.corruption().maybeDiscard(e)) {
         return false;
       }
       throw e;
@@ -374,7 +375,7 @@ final class MachineStart<R> {
 
   static void closeUnopened(long group, StateMachine<?> machine) {
     if (machine instanceof DurableStateMachine<?> unopened) {
-      DurableMachine.closeQuietly(group, unopened);
+      Failures.closeQuietly(group, unopened);
     }
   }
 }

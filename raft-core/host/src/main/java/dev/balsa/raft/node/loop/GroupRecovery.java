@@ -226,6 +226,7 @@ public final class GroupRecovery implements GroupPart {
     isCopying = true;
     snapshots
         .durable()
+        .replacer()
         .receiveOwn(
             founding,
             failure ->

@@ -136,7 +136,7 @@ public final class StateRepair {
   static String remedy(@Nullable DurableMachine durable) {
     return durable == null
         ? "the snapshot is kept with the suffix .corrupt; restore a backup, or stop this member and remove that suffix to use it again"
-        : durable.remedyForDiscard();
+        : durable.corruption().remedyForDiscard();
   }
 
   /** Called by the snapshot worker. */
@@ -145,7 +145,7 @@ public final class StateRepair {
     try {
       DurableMachine durable = snapshots.durable();
       if (durable != null) {
-        durable.recordDiscard();
+        durable.corruption().recordDiscard();
       } else if (!group.isOut() && generation == fence.generation()) {
         setAside(context, group.id(), snapshot);
       }

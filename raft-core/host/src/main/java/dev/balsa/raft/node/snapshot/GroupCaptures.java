@@ -16,6 +16,7 @@ import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
+import dev.balsa.raft.node.durable.Failures;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.MachineControl;
@@ -105,7 +106,7 @@ public final class GroupCaptures {
       Throwable cause = failure instanceof CompletionException ? failure.getCause() : null;
       future.completeExceptionally(cause == null ? failure : cause);
     } else if (!future.complete(image)) {
-      DurableMachine.closeQuietly(image.part().group(), image);
+      Failures.closeQuietly(image.part().group(), image);
     }
   }
 
@@ -156,7 +157,7 @@ public final class GroupCaptures {
       Closeable deletion = () -> context.snapshotsOf(group.id()).add(Task.of(files::delete));
       if (core.isRestoring()) {
         // The state is suspect, and is about to be replaced.
-        DurableMachine.closeQuietly(group.id(), deletion);
+        Failures.closeQuietly(group.id(), deletion);
         fail(refusal(Refusal.Reason.RESTORING, ""));
         return;
       }

@@ -386,7 +386,7 @@ public final class GroupSnapshots implements GroupPart {
     context.metrics.snapshotNanos.record(context.clock.nanoTime() - begunNanos);
     schedule.onWritten(snapshot.index(), bytes);
     if (durable != null) {
-      durable.freeReceivedUpTo(snapshot.index());
+      durable.replacer().freeReceivedUpTo(snapshot.index());
     }
     if (trimmer.compactTo(snapshot, bytes, reason)) {
       context.metrics.snapshotsTaken.add(1);

@@ -192,10 +192,10 @@ public final class SnapshotInstall implements GroupPart {
   /** Returns whether the group goes on after this failed restore. Called by a worker. */
   private boolean recovers(SnapshotMetadata snapshot, Throwable failure) {
     DurableMachine durable = applier.durable();
-    if (durable == null || !durable.isInstallFailure(failure)) {
+    if (durable == null || !durable.replacer().isInstallFailure(failure)) {
       return false;
     }
-    if (durable.maybeDiscard(failure)) {
+    if (durable.corruption().maybeDiscard(failure)) {
       group.post(
           () -> {
             fetcher.onRejected(snapshot.index());
