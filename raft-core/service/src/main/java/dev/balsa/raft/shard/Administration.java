@@ -226,7 +226,7 @@ final class Administration {
         && shard
             .problem()
             .equals(
-                LocalReplicas.problemPrefix(move.to()) + Leftovers.problem(Leftovers.NO_PROOF))) {
+                ReplicaFailures.problemPrefix(move.to()) + Leftovers.problem(Leftovers.NO_PROOF))) {
       throw new OutcomeUnknownException(
           "the move waits, because host %s keeps an earlier replica of shard %s; call discardReplica on that host, or cancelMove"
               .formatted(move.to(), move.shard()));

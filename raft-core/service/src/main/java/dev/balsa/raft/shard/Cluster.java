@@ -190,7 +190,7 @@ record Cluster(
         .forEach(
             each ->
                 problems.add(
-                    LocalReplicas.problemPrefix(each.host()) + Leftovers.problem(each.reason())));
+                    ReplicaFailures.problemPrefix(each.host()) + Leftovers.problem(each.reason())));
     return String.join("; ", problems);
   }
 

@@ -19,7 +19,11 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> Any; the steps run on the {@link Dispatcher}.
  */
 @NullMarked
-record ShardRestore(Cluster cluster, Administration calls, LocalReplicas<?, ?> replicas) {
+record ShardRestore(
+    Cluster cluster,
+    Administration calls,
+    LocalReplicas<?, ?> replicas,
+    ReplicaReconciler<?, ?> reconciler) {
   CompletableFuture<ShardInfo> restore(long id, Backup backup, Set<Long> stoppedHosts) {
     return calls.withInventory(
         "restoring a shard",
@@ -40,7 +44,7 @@ record ShardRestore(Cluster cluster, Administration calls, LocalReplicas<?, ?> r
                   nextHosts(id, shard)),
               none ->
                   task.then(
-                      replicas.whileStopped(id, () -> copy(id, backup, founding)),
+                      reconciler.whileStopped(id, () -> copy(id, backup, founding)),
                       done -> awaitServing(task, id, founding)));
         });
   }

@@ -69,6 +69,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   private final Codec<C> commands;
   final Cluster cluster;
   private final LocalReplicas<R, M> replicas;
+  private final ReplicaReconciler<R, M> reconciler;
+  private final ReplicaCalls<R, M> replicaCalls;
   private final Administration administration;
   private final Resizing resizing;
   private final LeftoverCalls leftovers;
@@ -94,10 +96,16 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     InputStream open(long shard) throws IOException;
   }
 
-  private Shards(Codec<C> commands, Cluster cluster, LocalReplicas<R, M> replicas) {
+  private Shards(
+      Codec<C> commands,
+      Cluster cluster,
+      LocalReplicas<R, M> replicas,
+      ReplicaReconciler<R, M> reconciler) {
     this.commands = commands;
     this.cluster = cluster;
     this.replicas = replicas;
+    this.reconciler = reconciler;
+    this.replicaCalls = new ReplicaCalls<>(cluster, replicas, reconciler);
     this.administration = new Administration(cluster);
     this.resizing = new Resizing(cluster, administration);
     this.leftovers = new LeftoverCalls(cluster, administration, replicas.leftovers);
@@ -221,7 +229,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * NOT_HERE} if the shard is not placed on this host.
    */
   public CompletableFuture<@Nullable Void> restartReplica(long shard) {
-    return cluster.dispatcher().<@Nullable Void>begin(task -> replicas.restart(shard, task));
+    return cluster.dispatcher().<@Nullable Void>begin(task -> replicaCalls.restart(shard, task));
   }
 
   /**
@@ -230,7 +238,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * placed on this host, and with {@code INVALID} if the replica has not started.
    */
   public CompletableFuture<@Nullable Void> replaceReplica(long shard) {
-    return cluster.dispatcher().<@Nullable Void>begin(task -> replicas.replace(shard, task));
+    return cluster.dispatcher().<@Nullable Void>begin(task -> replicaCalls.replace(shard, task));
   }
 
   /**
@@ -445,7 +453,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    *     <b>They must be stopped:</b> nothing can fence them across a partition
    */
   public CompletableFuture<ShardInfo> restore(long shard, Backup backup, Set<Long> stoppedHosts) {
-    return new ShardRestore(cluster, administration, replicas)
+    return new ShardRestore(cluster, administration, replicas, reconciler)
         .restore(shard, Objects.requireNonNull(backup, "backup"), Set.copyOf(stoppedHosts));
   }
 
@@ -611,8 +619,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       LocalReplicas<R, M> replicas =
           new LocalReplicas<>(
               cluster, id -> checked(machines.apply(id), catalog.supportedVersion()), onStart);
-      cluster.dispatcher().start(List.of(replicas, new HostSteps(cluster, clientAddress)));
-      return new Shards<>(commands, cluster, replicas);
+      ReplicaReconciler<R, M> reconciler = new ReplicaReconciler<>(cluster, replicas);
+      cluster.dispatcher().start(List.of(reconciler, new HostSteps(cluster, clientAddress)));
+      return new Shards<>(commands, cluster, replicas, reconciler);
     }
 
     /** A raise trusts the host's version, and would stop a machine that runs less. */

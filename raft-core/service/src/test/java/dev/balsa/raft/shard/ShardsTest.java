@@ -351,8 +351,9 @@ class ShardsTest {
     Cluster live = hosts.on(1).cluster;
     Cluster restarted = new Cluster(live.host(), replayed, live.node(), live.dispatcher());
     var replicas = new LocalReplicas<Long, Leases>(restarted, id -> new Leases(1), replica -> {});
+    var reconciler = new ReplicaReconciler<>(restarted, replicas);
 
-    assertThat(replicas.run(Set.of(SHARD), false)).as("unfinished shards").isEqualTo(1);
+    assertThat(reconciler.run(Set.of(SHARD), false)).as("unfinished shards").isEqualTo(1);
     hosts.run(2_000);
     assertThat(live.host().storedGroups()).contains(SHARD);
   }
