@@ -4,6 +4,7 @@ package dev.balsa.raft.netty;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.flow.Pacer;
 import dev.balsa.raft.netty.flow.Queued;
+import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.support.LimitedLog;
 import dev.balsa.raft.netty.wire.FrameDecoder;
 import io.netty.buffer.ByteBuf;
@@ -109,7 +110,7 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
 
   /** Writes the message to the buffer given for its size; null if it cannot be sent. */
   private ByteBuf encodeTo(Queued next, IntFunction<ByteBuf> buffers) {
-    byte[] head;
+    Wire.Envelope head;
     long size;
     try {
       head = ProtobufMessageCodec.head(next.group(), next.message());

@@ -12,8 +12,6 @@ import dev.balsa.raft.message.RepairResponse;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.wire.EnvelopeReader;
 import dev.balsa.raft.netty.wire.EnvelopeWriter;
-import dev.balsa.raft.netty.wire.FastHeadReader;
-import dev.balsa.raft.netty.wire.FastHeadWriter;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,14 +54,14 @@ public final class ProtobufMessageCodec implements MessageCodec {
    */
   @Override
   public List<ByteBuffer> encode(long group, Message message) {
-    byte[] head = head(group, message);
+    Wire.Envelope head = head(group, message);
 
     int payloads = payloadCount(message);
     if (payloads == 0) {
-      return List.of(ByteBuffer.wrap(head));
+      return List.of(ByteBuffer.wrap(withPrefix(head)));
     }
     List<ByteBuffer> buffers = new ArrayList<>(1 + payloads);
-    buffers.add(ByteBuffer.wrap(head));
+    buffers.add(ByteBuffer.wrap(withPrefix(head)));
     for (int i = 0; i < payloads; i++) {
       byte[] payload = payload(message, i);
       if (payload.length > 0) {
@@ -90,8 +88,7 @@ public final class ProtobufMessageCodec implements MessageCodec {
     if (headChecksum(withPrefix) != headCrc) {
       throw new MalformedMessageException("the head of a message is damaged");
     }
-    Envelope common = FastHeadReader.read(withPrefix, PREFIX_BYTES, in);
-    return common != null ? common : decode(withPrefix, in.position(withPrefix.length));
+    return decode(withPrefix, in);
   }
 
   private static Envelope decode(byte[] withPrefix, ByteBuffer payloads)
@@ -113,25 +110,19 @@ public final class ProtobufMessageCodec implements MessageCodec {
     }
   }
 
-  /** The head, after its length and checksum; see {@link #writeTo}. */
-  static byte[] head(long group, Message message) {
+  /** The head; see {@link #writeTo}. */
+  static Wire.Envelope head(long group, Message message) {
     int payloads = payloadCount(message);
     if (payloads > MAX_PAYLOADS) {
       throw new IllegalArgumentException(
           payloads + " payloads in one " + message.type() + "; at most " + MAX_PAYLOADS);
     }
-    byte[] bytes = FastHeadWriter.write(group, message, payloads, PREFIX_BYTES);
-    if (bytes == null) {
-      bytes = withPrefix(EnvelopeWriter.envelope(group, message));
-    }
-    INTS.set(bytes, 0, bytes.length - PREFIX_BYTES);
-    INTS.set(bytes, Integer.BYTES, headChecksum(bytes));
-    return bytes;
+    return EnvelopeWriter.envelope(group, message);
   }
 
   /** How long the whole message is, in bytes; a long, because it may be more than any frame. */
-  static long size(byte[] head, Message message) {
-    long size = head.length;
+  static long size(Wire.Envelope head, Message message) {
+    long size = PREFIX_BYTES + head.getSerializedSize();
     for (int i = 0; i < payloadCount(message); i++) {
       size += payload(message, i).length;
     }
@@ -139,8 +130,8 @@ public final class ProtobufMessageCodec implements MessageCodec {
   }
 
   /** Writes the message whose head this is; the payloads are copied once, from their arrays. */
-  static void writeTo(ByteBuf out, byte[] head, Message message) {
-    out.writeBytes(head);
+  static void writeTo(ByteBuf out, Wire.Envelope head, Message message) {
+    out.writeBytes(withPrefix(head));
     for (int i = 0; i < payloadCount(message); i++) {
       out.writeBytes(payload(message, i));
     }
@@ -155,6 +146,8 @@ public final class ProtobufMessageCodec implements MessageCodec {
     } catch (IOException e) {
       throw new UncheckedIOException("a head is longer than it said", e);
     }
+    INTS.set(bytes, 0, length);
+    INTS.set(bytes, Integer.BYTES, headChecksum(bytes));
     return bytes;
   }
 

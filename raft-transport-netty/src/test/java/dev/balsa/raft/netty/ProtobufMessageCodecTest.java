@@ -20,7 +20,6 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.netty.proto.Wire;
-import dev.balsa.raft.netty.wire.EnvelopeWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -70,7 +69,7 @@ class ProtobufMessageCodecTest {
   void bothWaysOfEncodingGiveTheSameBytes(@ForAll long group, @ForAll("messages") Message message) {
     ByteBuf out = Unpooled.directBuffer(1);
     try {
-      byte[] head = ProtobufMessageCodec.head(group, message);
+      Wire.Envelope head = ProtobufMessageCodec.head(group, message);
       ProtobufMessageCodec.writeTo(out, head, message);
       assertThat(ProtobufMessageCodec.size(head, message)).isEqualTo(out.readableBytes());
       byte[] written = new byte[out.readableBytes()];
@@ -124,7 +123,7 @@ class ProtobufMessageCodecTest {
   @Property
   void hostileHeadsAreMalformedOrAMessage(
       @ForAll("messages") Message message, @ForAll Random random) {
-    byte[] head = EnvelopeWriter.envelope(1, message).toByteArray();
+    byte[] head = ProtobufMessageCodec.head(1, message).toByteArray();
     for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
       head[random.nextInt(head.length)] = (byte) random.nextInt();
     }

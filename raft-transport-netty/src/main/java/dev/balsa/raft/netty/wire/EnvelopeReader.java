@@ -340,7 +340,7 @@ public final class EnvelopeReader {
     return data;
   }
 
-  static <T> List<T> listOf(T[] elements) {
+  private static <T> List<T> listOf(T[] elements) {
     // Not List.of: it would copy the array.
     return elements.length == 0 ? List.of() : Collections.unmodifiableList(Arrays.asList(elements));
   }
