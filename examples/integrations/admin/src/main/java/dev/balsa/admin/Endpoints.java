@@ -9,17 +9,24 @@ import dev.balsa.remote.proto.BackupsGrpc.BackupsBlockingV2Stub;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.handler.ssl.DelegatingSslContext;
+import io.netty.handler.ssl.SslContext;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
+import javax.net.ssl.SSLSessionContext;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -126,14 +133,31 @@ final class Endpoints {
     try {
       Certificates tls = Certificates.of(certificate, key, authorities);
       return channel.sslContext(
-          new FullHandshakes(
+          withoutResumption(
               GrpcSslContexts.forClient()
-                      .keyManager(tls.keyManager())
-                      .trustManager(tls.trustManager())
-                  ::build));
+                  .keyManager(tls.keyManager())
+                  .trustManager(tls.trustManager())
+                  .build()));
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot use --cacert, --cert and --key: " + e, e);
     }
+  }
+
+  /**
+   * Invalidates the cached sessions before each connection. A resumed handshake skips the trust
+   * manager, so the server's certificate would outlive its expiry and the removal of its CA.
+   */
+  private static SslContext withoutResumption(SslContext context) {
+    return new DelegatingSslContext(context) {
+      @Override
+      protected void initEngine(SSLEngine engine) {
+        SSLSessionContext sessions = context.sessionContext();
+        Collections.list(sessions.getIds()).stream()
+            .map(sessions::getSession)
+            .filter(Objects::nonNull)
+            .forEach(SSLSession::invalidate);
+      }
+    };
   }
 
   void close() {

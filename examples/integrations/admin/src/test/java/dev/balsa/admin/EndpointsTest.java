@@ -7,21 +7,24 @@ import dev.balsa.remote.ResumingServer;
 import dev.balsa.remote.TestCa;
 import dev.balsa.remote.proto.Target;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 @Timeout(120)
 class EndpointsTest {
-  @Test
-  void aChannelThatReconnectsResumesNoSession(@TempDir Path directory) throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void aChannelThatReconnectsResumesNoSession(String version, @TempDir Path directory)
+      throws Exception {
     TestCa ca = new TestCa(directory);
     Path ops = ca.pem("CN=ops");
     Endpoints endpoints =
         CommandLine.populateCommand(
             new Endpoints(), "--cacert=" + ca.file, "--cert=" + ops, "--key=" + ops);
-    try (var server = new ResumingServer(ca.certificates("CN=host", ca), "TLSv1.3")) {
+    try (var server = new ResumingServer(ca.certificates("CN=host", ca), version)) {
       var unused =
           endpoints
               .stub("127.0.0.1:" + server.port())
