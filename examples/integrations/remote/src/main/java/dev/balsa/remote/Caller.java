@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
-import dev.balsa.raft.service.Session;
+import dev.balsa.remote.common.Failures;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,10 +20,7 @@ public final class Caller {
   private final @Nullable X509Certificate certificate;
   private final Optional<String> commonName;
 
-  final Session.Owner owner;
-
-  Caller(@Nullable X509Certificate certificate, Session.Owner owner) {
-    this.owner = owner;
+  Caller(@Nullable X509Certificate certificate) {
     this.certificate = certificate;
     this.commonName = certificate().flatMap(Caller::commonNameOf);
   }

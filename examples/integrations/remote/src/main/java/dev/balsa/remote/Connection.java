@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.DataGrpc;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.RequestBatch;

@@ -8,6 +8,8 @@ import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;

@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.shard.ShardException;
+import dev.balsa.remote.common.Failures;
 import org.jspecify.annotations.NullMarked;
 
 /** No attempt of a remote call was or will be applied, so it is safe to make the call again. */

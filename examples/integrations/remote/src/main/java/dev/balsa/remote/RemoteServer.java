@@ -8,25 +8,14 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.StateMachine;
-import io.grpc.BindableService;
-import io.grpc.Server;
-import io.grpc.netty.GrpcSslContexts;
-import io.grpc.netty.InternalNettyServerCredentials;
-import io.grpc.netty.InternalProtocolNegotiators;
-import io.grpc.netty.NettyServerBuilder;
-import io.netty.channel.EventLoopGroup;
-import io.netty.handler.ssl.ClientAuth;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.util.NetUtil;
+import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.server.GrpcServer;
+import dev.balsa.remote.server.LocalGroups;
+import dev.balsa.remote.server.ServerOptions;
+import dev.balsa.remote.server.TypedCalls;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
@@ -44,31 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class RemoteServer implements AutoCloseable {
-  private static final Duration DRAIN = Duration.ofSeconds(5);
-  private static final int MAX_CALLS_PER_CONNECTION = 128;
+  private final GrpcServer server;
 
-  private final Server server;
-  private final EventLoopGroup loops;
-  private final InFlight inFlight;
-  private final MemoryBudget budget;
-  private final PortMeters meters;
-  private final String host;
-  private final int port;
-
-  private RemoteServer(
-      Server server,
-      EventLoopGroup loops,
-      InFlight inFlight,
-      MemoryBudget budget,
-      PortMeters meters,
-      String host) {
-    this.budget = budget;
-    this.meters = meters;
+  private RemoteServer(GrpcServer server) {
     this.server = server;
-    this.loops = loops;
-    this.inFlight = inFlight;
-    this.host = host;
-    this.port = server.getPort();
   }
 
   /** Begins to set up a server for one group, whose state machine is {@code machine}. */
@@ -117,12 +85,12 @@ public final class RemoteServer implements AutoCloseable {
 
   /** The address that it is bound to, as {@code host:port}. */
   public String address() {
-    return NetUtil.toSocketAddressString(host, port);
+    return server.address();
   }
 
   /** The port that it is bound to. */
   public int port() {
-    return port;
+    return server.port();
   }
 
   /**
@@ -130,7 +98,7 @@ public final class RemoteServer implements AutoCloseable {
    * never changes, so one call is enough.
    */
   public void visitMetrics(MetricVisitor visitor) {
-    meters.visit(visitor, budget, inFlight);
+    server.visitMetrics(visitor);
   }
 
   /**
@@ -139,17 +107,7 @@ public final class RemoteServer implements AutoCloseable {
    */
   @Override
   public void close() {
-    server.shutdown();
-    try {
-      inFlight.drain(DRAIN);
-      // Pipelines never end by themselves; this lets their last responses out.
-      server.awaitTermination(100, TimeUnit.MILLISECONDS);
-      server.shutdownNow().awaitTermination(DRAIN.toSeconds(), TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      server.shutdownNow();
-      Thread.currentThread().interrupt();
-    }
-    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(DRAIN.toMillis());
+    server.close();
   }
 
   /** The settings of a server. For one thread at a time. */
@@ -157,7 +115,7 @@ public final class RemoteServer implements AutoCloseable {
     private final LocalGroups groups;
     private final @Nullable TypedCalls<?, ?, ?, ?, ?> calls;
     private String bind = "127.0.0.1:0";
-    private FullHandshakes.@Nullable Factory tls;
+    private ServerOptions.@Nullable Tls tls;
     private boolean isPlaintext;
     private Authorizer authorizer = Authorizer.NO_ADMINS;
     private int maxMessageBytes = 4 << 20;
@@ -203,12 +161,7 @@ public final class RemoteServer implements AutoCloseable {
     public Builder reloadingTls(Supplier<KeyManager> keys, Supplier<TrustManager> clients) {
       Objects.requireNonNull(keys, "keys");
       Objects.requireNonNull(clients, "clients");
-      tls =
-          () ->
-              GrpcSslContexts.configure(SslContextBuilder.forServer(keys.get()))
-                  .trustManager(Objects.requireNonNull(clients.get(), "the trust manager is null"))
-                  .clientAuth(ClientAuth.REQUIRE)
-                  .build();
+      tls = new ServerOptions.Tls(keys, clients);
       return this;
     }
 
@@ -285,23 +238,6 @@ public final class RemoteServer implements AutoCloseable {
       return this;
     }
 
-    private MemoryBudget budget() {
-      long minimum = MemoryBudget.minimum(maxMessageBytes);
-      if (memoryBytes == 0) {
-        // The maximum is Long.MAX_VALUE if the heap has no limit.
-        return new MemoryBudget(
-            Math.max(minimum, Math.min(Runtime.getRuntime().maxMemory() / 4, 1L << 40)),
-            maxMessageBytes);
-      }
-      if (memoryBytes < minimum) {
-        throw new InvalidOptionException(
-            "memoryBytes",
-            "memoryBytes must be at least %s for maxMessageBytes=%s, but is %s; raise it, or lower maxMessageBytes"
-                .formatted(minimum, maxMessageBytes, memoryBytes));
-      }
-      return new MemoryBudget(memoryBytes, maxMessageBytes);
-    }
-
     /**
      * Opens the port. With an {@link #authorizer} other than the default, it also calls {@link
      * RaftNode#allowHalt}, so that an administrator can skip a failed command.
@@ -311,70 +247,19 @@ public final class RemoteServer implements AutoCloseable {
      * @throws IOException if the address cannot be bound
      */
     public RemoteServer start() throws IOException {
-      InetSocketAddress given = Wire.address(bind);
-      InetAddress ip = InetAddress.getByName(given.getHostString());
-      Wire.checkSecurity(tls != null, isPlaintext, ip.isLoopbackAddress(), bind);
-      if (bindsSessions && tls == null) {
-        throw new InvalidOptionException(
-            "bindSessions",
-            "bindSessions needs client certificates to know the callers; set tls(...)");
-      }
-      MemoryBudget budget = budget();
-      PortMeters meters = new PortMeters();
-      var security =
-          tls == null
-              ? InternalProtocolNegotiators.serverPlaintext()
-              : InternalProtocolNegotiators.serverTls(new FullHandshakes(tls));
-      NettyServerBuilder server =
-          NettyServerBuilder.forAddress(
-              new InetSocketAddress(ip, given.getPort()),
-              InternalNettyServerCredentials.create(
-                  ServerConnection.negotiator(security, budget, meters)));
-      EventLoopGroup loops =
-          Wire.loops(
-              "balsa-remote-server",
-              Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
-      Access access = new Access(authorizer, sessionSharePercent, bindsSessions);
-      InFlight inFlight = new InFlight(maxRequests);
-      server
-          .bossEventLoopGroup(loops)
-          .workerEventLoopGroup(loops)
-          .channelFactory(() -> new LimitedListener(maxConnections, meters))
-          .directExecutor()
-          // MeteredCall applies the limit first, and reports it as a refusal.
-          .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES + 1)
-          .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
-          .flowControlWindow(4 << 20)
-          // These free the places of silent and dead connections.
-          .handshakeTimeout(10, TimeUnit.SECONDS)
-          .keepAliveTime(1, TimeUnit.MINUTES)
-          .permitKeepAliveTime(10, TimeUnit.SECONDS)
-          .intercept(access);
-      List<BindableService> services = new ArrayList<>();
-      services.add(new AdminService(groups, access, loops));
-      services.add(new BackupService(groups, access));
-      services.add(new HealthService(groups, inFlight, calls != null));
-      if (calls != null) {
-        services.add(new DataService(calls, access, inFlight, maxMessageBytes));
-      }
-      services.forEach(
-          service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));
-      try {
-        Server started = server.build().start();
-        if (!authorizer.equals(Authorizer.NO_ADMINS)) {
-          groups.node(0).allowHalt();
-        }
-        return new RemoteServer(started, loops, inFlight, budget, meters, given.getHostString());
-      } catch (IOException | RuntimeException e) {
-        var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
-        throw new IOException(
-            "cannot serve clients on "
-                + bind
-                + " ("
-                + Objects.requireNonNullElse(e.getCause(), e)
-                + "); choose a free port on an address of this machine",
-            e);
-      }
+      ServerOptions options =
+          new ServerOptions(
+              bind,
+              tls,
+              isPlaintext,
+              authorizer,
+              maxMessageBytes,
+              maxConnections,
+              maxRequests,
+              memoryBytes,
+              sessionSharePercent,
+              bindsSessions);
+      return new RemoteServer(GrpcServer.start(options, groups, calls, Caller::new));
     }
   }
 }

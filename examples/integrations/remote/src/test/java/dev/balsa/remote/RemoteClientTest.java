@@ -14,6 +14,8 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.TestCluster.Total;
+import dev.balsa.remote.server.LocalGroups;
+import dev.balsa.remote.server.TypedCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -29,58 +29,58 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Closes what a test has opened. */
 @Timeout(120)
-abstract class RemoteFixture {
-  @TempDir Path directory;
-  final TestCluster cluster = new TestCluster();
+public abstract class RemoteFixture {
+  @TempDir protected Path directory;
+  protected final TestCluster cluster = new TestCluster();
   private final ArrayDeque<AutoCloseable> opened = new ArrayDeque<>();
 
-  TestCluster.Host single(UnaryOperator<RemoteServer.Builder> settings) throws Exception {
+  protected TestCluster.Host single(UnaryOperator<RemoteServer.Builder> settings) throws Exception {
     return cluster.start(directory, 1, false, settings).host(1);
   }
 
-  <T extends AutoCloseable> T closing(T resource) {
+  protected <T extends AutoCloseable> T closing(T resource) {
     opened.push(resource);
     return resource;
   }
 
-  RemoteClient<Long, Long, String, Long> client(RemoteClient.Builder builder) {
+  protected RemoteClient<Long, Long, String, Long> client(RemoteClient.Builder builder) {
     return closing(builder.build(TestCluster.PROTOCOL));
   }
 
-  RemoteClient<Long, Long, String, Long> client(String address) {
+  protected RemoteClient<Long, Long, String, Long> client(String address) {
     return client(RemoteClient.builder(address));
   }
 
-  ManagedChannel channel(RemoteServer server, ChannelCredentials credentials) {
+  protected ManagedChannel channel(RemoteServer server, ChannelCredentials credentials) {
     ManagedChannel channel =
         Grpc.newChannelBuilder(server.address(), credentials).proxyDetector(any -> null).build();
     opened.push(channel::shutdownNow);
     return channel;
   }
 
-  ManagedChannel channel(RemoteServer server) {
+  protected ManagedChannel channel(RemoteServer server) {
     return channel(server, InsecureChannelCredentials.create());
   }
 
-  static Request.Builder add(long amount) {
+  protected static Request.Builder add(long amount) {
     return Request.newBuilder().setCommand(ByteString.copyFrom(Codec.LONG.encode(amount)));
   }
 
-  static void assertRefused(Future<?> call, String... text) {
+  protected static void assertRefused(Future<?> call, String... text) {
     assertThatThrownBy(call::get)
         .cause()
         .isInstanceOf(RemoteRefusedException.class)
         .hasMessageContainingAll(text);
   }
 
-  static void assertUnknown(Future<?> call, String text) {
+  protected static void assertUnknown(Future<?> call, String text) {
     assertThatThrownBy(call::get)
         .cause()
         .isInstanceOf(OutcomeUnknownException.class)
         .hasMessageContaining(text);
   }
 
-  static void assertOnWire(Runnable call, String outcome, String text) {
+  protected static void assertOnWire(Runnable call, String outcome, String text) {
     assertThatThrownBy(call::run)
         .hasMessageContaining(text)
         .extracting(
@@ -91,7 +91,7 @@ abstract class RemoteFixture {
   }
 
   /** A counter or gauge of the port, or the count of a histogram. */
-  static long metric(RemoteServer server, String name) {
+  protected static long metric(RemoteServer server, String name) {
     Map<String, Long> values = new HashMap<>();
     server.visitMetrics(
         new MetricVisitor() {
@@ -114,7 +114,7 @@ abstract class RemoteFixture {
   }
 
   @AfterEach
-  void closeAll() throws Exception {
+  protected void closeAll() throws Exception {
     for (AutoCloseable resource : opened) {
       resource.close();
     }

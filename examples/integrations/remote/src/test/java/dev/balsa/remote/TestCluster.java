@@ -15,6 +15,7 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
+import dev.balsa.remote.server.LocalGroups;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,9 +32,9 @@ public final class TestCluster implements AutoCloseable {
   public static final class Total extends TypedStateMachine<Long, Long, Long>
       implements Versioned, Checked {
     public volatile long total;
-    volatile Runnable onApply = () -> {};
+    public volatile Runnable onApply = () -> {};
 
-    Total() {
+    public Total() {
       super(Codec.LONG, Codec.LONG, Codec.LONG);
     }
 
@@ -85,12 +86,12 @@ public final class TestCluster implements AutoCloseable {
     public final Total machine = new Total();
     public RaftNode<Applied<Long>> node;
     public Shards<Long, Long, Total> shards;
-    RaftHost host;
-    RemoteServer server;
+    public RaftHost host;
+    public RemoteServer server;
 
     Host() throws IOException {}
 
-    RemoteServer.Builder builder() {
+    public RemoteServer.Builder builder() {
       return shards == null
           ? RemoteServer.of(PROTOCOL, node, machine, Total::answer)
           : RemoteServer.of(PROTOCOL, host, shards, Total::answer);

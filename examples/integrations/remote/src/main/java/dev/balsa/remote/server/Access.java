@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.GroupSettings;
+import dev.balsa.raft.service.Session;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.Authorizer.Action;
+import dev.balsa.remote.Caller;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.remote.common.Failures;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Identifies callers and asks the authorizer. Safe for any thread. */
+@NullMarked
+final class Access implements ServerInterceptor {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+  private static final int DEFAULT_SHARE_PERCENT = 50;
+  private static final Context.Key<CallerIdentity> CALLER = Context.key("caller");
+
+  private final Authorizer authorizer;
+  private final Function<@Nullable X509Certificate, Caller> callers;
+  private final AtomicBoolean hasThrown = new AtomicBoolean();
+
+  /** 0 for the default, which applies only to groups in strict mode. */
+  private final int sharePercent;
+
+  private final boolean bindsSessions;
+
+  Access(ServerOptions options, Function<@Nullable X509Certificate, Caller> callers) {
+    this.authorizer = options.authorizer();
+    this.sharePercent = options.sessionSharePercent();
+    this.bindsSessions = options.bindsSessions();
+    this.callers = callers;
+  }
+
+  /** The caller of the gRPC method that is running. */
+  static CallerIdentity caller() {
+    return CALLER.get();
+  }
+
+  @Override
+  public <I, O> ServerCall.Listener<I> interceptCall(
+      ServerCall<I, O> call, Metadata headers, ServerCallHandler<I, O> next) {
+    ServerConnection connection = ServerConnection.ofStartingCall();
+    CallerIdentity caller = connection.caller;
+    if (caller == null) {
+      caller = identify(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+      connection.caller = caller;
+    }
+    return Contexts.interceptCall(Context.current().withValue(CALLER, caller), call, headers, next);
+  }
+
+  private CallerIdentity identify(@Nullable SSLSession tls) {
+    int share = sharePercent == 0 ? DEFAULT_SHARE_PERCENT : sharePercent;
+    if (tls == null) {
+      // Behind a proxy all clients have one address, so each connection counts as a caller.
+      return new CallerIdentity(
+          callers.apply(null),
+          new Session.Owner(ThreadLocalRandom.current().nextLong(), share, false));
+    }
+    try {
+      X509Certificate certificate = (X509Certificate) tls.getPeerCertificates()[0];
+      String subject = certificate.getSubjectX500Principal().getName();
+      String name = subject.isEmpty() ? alternativeNames(certificate) : subject;
+      return new CallerIdentity(
+          callers.apply(certificate), Session.Owner.of(name, share, bindsSessions));
+    } catch (SSLPeerUnverifiedException | CertificateParsingException e) {
+      throw new IllegalStateException("the handshake requires a valid client certificate", e);
+    }
+  }
+
+  /** A certificate without a subject, as SPIFFE issues them, must have these. */
+  private static String alternativeNames(X509Certificate certificate)
+      throws CertificateParsingException {
+    return Arrays.deepToString(
+        certificate.getSubjectAlternativeNames().stream().map(List::toArray).toArray());
+  }
+
+  /** The client with which a caller's sessions and keys are proposed to this replica. */
+  <C, R> TypedClient<C, R> onBehalfOf(
+      CallerIdentity caller, RaftNode<?> node, TypedClient<C, R> client) {
+    // A service of an earlier release may rely on one caller having the whole table.
+    boolean isLimited = sharePercent == 0 ? GroupSettings.of(node).isStrict() : sharePercent < 100;
+    return isLimited || bindsSessions ? client.onBehalfOf(caller.owner()) : client;
+  }
+
+  void check(CallerIdentity caller, Action action, long group) {
+    try {
+      if (authorizer.allows(caller.caller(), action, group)) {
+        return;
+      }
+    } catch (RuntimeException e) {
+      if (!hasThrown.getAndSet(true)) {
+        LOG.warn(
+            "the authorizer threw, which denies the request (logged once): {}",
+            Failures.oneLine(e.toString()));
+      }
+    }
+    throw new RequestRefusedException(
+        "PERMISSION_DENIED",
+        "the server's authorizer does not allow "
+            + action
+            + " to "
+            + caller
+            + "; use another certificate, or change the authorizer");
+  }
+}

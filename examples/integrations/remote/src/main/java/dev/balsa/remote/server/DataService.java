@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import com.google.protobuf.UnsafeByteOperations;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.remote.Authorizer.Action;
+import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.proto.DataGrpc;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.ResponseBatch;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Authorizes and admits commands and queries. Safe for any thread. */
+@NullMarked
+final class DataService extends DataGrpc.DataImplBase {
+  /**
+   * What each request is charged before it runs. It covers the objects of a small request and of
+   * its response or failure, so those need no charge of their own.
+   */
+  static final int REQUEST_BYTES = 1536;
+
+  /** How long one connection's queue of queries may keep other connections waiting. */
+  static final Duration QUERY_SLICE = Duration.ofSeconds(1);
+
+  private static final int SMALL_PAYLOAD_BYTES = 256;
+
+  final int maxMessageBytes;
+  final LocalGroups groups;
+  private final TypedCalls<?, ?, ?, ?, ?> calls;
+  private final Access access;
+  private final InFlight inFlight;
+
+  DataService(
+      TypedCalls<?, ?, ?, ?, ?> calls, Access access, InFlight inFlight, int maxMessageBytes) {
+    this.calls = calls;
+    this.groups = calls.groups();
+    this.access = access;
+    this.inFlight = inFlight;
+    this.maxMessageBytes = maxMessageBytes;
+  }
+
+  @Override
+  public void call(Request request, StreamObserver<Response> out) {
+    // Without a handler, a response to a cancelled call throws.
+    ((ServerCallStreamObserver<Response>) out).setOnCancelHandler(() -> {});
+    MeteredCall<?, ?> call = MeteredCall.current();
+    MemoryBudget.Account account = call.connection.account;
+    // The stream's own charge ends if the client cancels, but the request goes on.
+    if (!account.tryChargeInput(REQUEST_BYTES)) {
+      call.refuse(account.refusal("the request", REQUEST_BYTES));
+      return;
+    }
+    run(
+        call,
+        Access.caller(),
+        request,
+        System.nanoTime(),
+        exchange -> Wire.post(call.connection.loop(), () -> finish(call, out, exchange)));
+  }
+
+  private static void finish(
+      MeteredCall<?, ?> call, StreamObserver<Response> out, Exchange exchange) {
+    call.adopt(exchange.chargedBytes, true);
+    Response response = exchange.toResponse(System.nanoTime());
+    if (response.hasFailure()) {
+      out.onError(Failures.toStatus(response.getFailure()));
+    } else {
+      out.onNext(response);
+      out.onCompleted();
+    }
+  }
+
+  @Override
+  public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
+    return new ServerPipeline(
+            this,
+            Access.caller(),
+            (ServerCallStreamObserver<ResponseBatch>) out,
+            MeteredCall.current())
+        .start();
+  }
+
+  /**
+   * Runs a request for which {@link #REQUEST_BYTES} are charged. Calls {@code done} exactly once,
+   * on any thread, which then owns the exchange's charge.
+   */
+  void run(
+      MeteredCall<?, ?> call,
+      CallerIdentity caller,
+      Request request,
+      long startNanos,
+      Consumer<Exchange> done) {
+    ServerConnection from = call.connection;
+    Exchange exchange = new Exchange(call, request, startNanos, done);
+    (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
+    int size = request.getSerializedSize();
+    long requestBytes = size > SMALL_PAYLOAD_BYTES ? (long) MemoryBudget.COPIES * size : 0;
+    // Before the server's count, so that this request never looks like another connection's.
+    from.requests.incrementAndGet();
+    try {
+      admit(from.account, caller, request, requestBytes);
+    } catch (RequestRefusedException e) {
+      from.requests.decrementAndGet();
+      exchange.failure = Failures.of(e);
+      done.accept(exchange);
+      return;
+    }
+    exchange.requestBytes = requestBytes;
+    CompletableFuture<TypedCalls.Reply> reply;
+    try {
+      reply = calls.run(request, exchange);
+    } catch (RuntimeException | Error e) {
+      exchange.accept(null, e);
+      return;
+    }
+    var unused = reply.whenComplete(exchange);
+  }
+
+  private void admit(
+      MemoryBudget.Account account, CallerIdentity caller, Request request, long bytes) {
+    access.check(
+        caller,
+        request.hasQuery() ? Action.QUERY : Action.COMMAND,
+        groups.resolve(request.getShard()));
+    int payload = request.getCommand().size() + request.getQuery().size();
+    if (payload > maxMessageBytes) {
+      throw new RequestRefusedException(
+          "TOO_LARGE", Failures.tooLarge("request", payload, maxMessageBytes));
+    }
+    inFlight.enter();
+    if (bytes > 0 && !account.tryStart(bytes)) {
+      inFlight.leave();
+      throw new RequestRefusedException("OVERLOADED", account.shortage("the request", bytes));
+    }
+  }
+
+  /** One request, from its admission to its response. It passes from thread to thread. */
+  final class Exchange
+      implements TypedCalls.Output, BiConsumer<TypedCalls.@Nullable Reply, @Nullable Throwable> {
+    /** What the connection's account holds for this exchange until the response is written. */
+    long chargedBytes = REQUEST_BYTES;
+
+    private final MeteredCall<?, ?> call;
+    private final ServerConnection from;
+    private final long queryNanosAtStart;
+    private final long id;
+    private final long startNanos;
+    private final boolean isQuery;
+    private final boolean isRepeatable;
+    private final Consumer<Exchange> done;
+    private long requestBytes;
+    private TypedCalls.@Nullable Reply reply;
+    private byte @Nullable [] value;
+    private @Nullable Failure failure;
+
+    private Exchange(
+        MeteredCall<?, ?> call, Request request, long startNanos, Consumer<Exchange> done) {
+      this.call = call;
+      this.from = call.connection;
+      this.queryNanosAtStart = from.queryNanos.get();
+      this.done = done;
+      this.id = request.getId();
+      this.startNanos = startNanos;
+      this.isQuery = request.hasQuery();
+      this.isRepeatable = request.getSession() != 0 || !request.getKey().isEmpty();
+    }
+
+    /** Ends an admitted request. */
+    @Override
+    public void accept(TypedCalls.@Nullable Reply result, @Nullable Throwable thrown) {
+      from.account.finish(requestBytes);
+      if (thrown == null) {
+        reply = result;
+      } else {
+        failure = Failures.of(thrown);
+      }
+      inFlight.leave();
+      from.requests.decrementAndGet();
+      done.accept(this);
+    }
+
+    @Override
+    public <C, R> TypedClient<C, R> forCaller(RaftNode<?> node, TypedClient<C, R> client) {
+      return access.onBehalfOf(Objects.requireNonNull(from.caller), node, client);
+    }
+
+    @Override
+    public void beforeQuery() {
+      if (call.isEnded()) {
+        throw new RequestRefusedException("UNREACHABLE", "the client has cancelled the call");
+      }
+      // The apply thread works in order, so a client that reads promptly could occupy it for
+      // minutes within its memory. The retry goes to the end of the queue.
+      if (from.queryNanos.get() - queryNanosAtStart > QUERY_SLICE.toNanos()
+          && inFlight.count() > from.requests.get()) {
+        throw new RequestRefusedException(
+            "OVERLOADED",
+            "this connection's earlier queries have run for over %s ms, and other clients wait; retry, and send fewer at once"
+                .formatted(QUERY_SLICE.toMillis()));
+      }
+      checkSpace();
+    }
+
+    @Override
+    public void afterQuery(long elapsedNanos) {
+      from.queryNanos.addAndGet(elapsedNanos);
+    }
+
+    /** Saves the apply thread from computing answer after answer that would be dropped. */
+    private void checkSpace() {
+      long expected = from.droppedAnswerBytes;
+      if (expected > 0) {
+        if (!from.account.tryCharge(expected)) {
+          throw new RequestRefusedException(
+              "OVERLOADED", from.account.shortage("an answer like the last", expected));
+        }
+        from.account.release(expected);
+      }
+    }
+
+    @Override
+    public void put(byte[] encoded) {
+      if (encoded.length > maxMessageBytes) {
+        fail(Failures.tooLarge("result", encoded.length, maxMessageBytes));
+      } else if (encoded.length <= SMALL_PAYLOAD_BYTES) {
+        value = encoded;
+      } else if (from.account.tryCharge(encoded.length)) {
+        chargedBytes += encoded.length;
+        value = encoded;
+      } else if (isQuery) {
+        from.droppedAnswerBytes = encoded.length;
+        failure = from.account.refusal("the answer", encoded.length);
+      } else {
+        String why = from.account.shortage("its result", encoded.length);
+        failure =
+            Failures.unknown("OVERLOADED", "the command was applied, but " + why).toBuilder()
+                .setRetryable(isRepeatable)
+                .build();
+      }
+    }
+
+    @Override
+    public void fail(String problem) {
+      // A command has run by now, so its failure must not be a refusal.
+      failure =
+          isQuery
+              ? Failures.refused("QUERY_FAILED", problem)
+              : Failures.unknown("RESULT_UNREADABLE", "the command was applied, but " + problem);
+    }
+
+    /** Called once, on the connection's event loop. */
+    Response toResponse(long nowNanos) {
+      from.meters.requestNanos.record(nowNanos - startNanos);
+      if (failure != null || reply == null) {
+        Failure failed = Objects.requireNonNull(failure);
+        from.meters.onFailure(failed);
+        return Response.newBuilder().setId(id).setFailure(failed).build();
+      }
+      Response.Builder response = reply.start().setId(id);
+      if (value != null) {
+        response.setValue(UnsafeByteOperations.unsafeWrap(value));
+      }
+      return response.build();
+    }
+  }
+}

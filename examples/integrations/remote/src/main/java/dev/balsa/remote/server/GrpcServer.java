@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.raft.node.MetricVisitor;
+import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.Caller;
+import dev.balsa.remote.RemoteServer;
+import dev.balsa.remote.common.Wire;
+import io.grpc.BindableService;
+import io.grpc.Server;
+import io.grpc.netty.InternalNettyServerCredentials;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The open port of a {@link RemoteServer}: assembles the gRPC services and their limits, and shuts
+ * them down.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public final class GrpcServer {
+  private static final Duration DRAIN = Duration.ofSeconds(5);
+  private static final int MAX_CALLS_PER_CONNECTION = 128;
+
+  private final Server server;
+  private final EventLoopGroup loops;
+  private final InFlight inFlight;
+  private final MemoryBudget budget;
+  private final PortMeters meters;
+  private final String host;
+  private final int port;
+
+  private GrpcServer(
+      Server server,
+      EventLoopGroup loops,
+      InFlight inFlight,
+      MemoryBudget budget,
+      PortMeters meters,
+      String host) {
+    this.budget = budget;
+    this.meters = meters;
+    this.server = server;
+    this.loops = loops;
+    this.inFlight = inFlight;
+    this.host = host;
+    this.port = server.getPort();
+  }
+
+  /**
+   * See {@link RemoteServer.Builder#start}.
+   *
+   * @param calls null for a server without commands and queries
+   * @param callers creates a {@link Caller}, whose constructor is not public
+   */
+  public static GrpcServer start(
+      ServerOptions options,
+      LocalGroups groups,
+      @Nullable TypedCalls<?, ?, ?, ?, ?> calls,
+      Function<@Nullable X509Certificate, Caller> callers)
+      throws IOException {
+    String bind = options.bind();
+    ServerOptions.Tls tls = options.tls();
+    int maxMessageBytes = options.maxMessageBytes();
+    InetSocketAddress given = Wire.address(bind);
+    InetAddress ip = InetAddress.getByName(given.getHostString());
+    Wire.checkSecurity(tls != null, options.isPlaintext(), ip.isLoopbackAddress(), bind);
+    if (options.bindsSessions() && tls == null) {
+      throw new InvalidOptionException(
+          "bindSessions",
+          "bindSessions needs client certificates to know the callers; set tls(...)");
+    }
+    MemoryBudget budget = options.newBudget();
+    PortMeters meters = new PortMeters();
+    var security =
+        tls == null
+            ? InternalProtocolNegotiators.serverPlaintext()
+            : InternalProtocolNegotiators.serverTls(new FullHandshakes(tls::newContext));
+    NettyServerBuilder server =
+        NettyServerBuilder.forAddress(
+            new InetSocketAddress(ip, given.getPort()),
+            InternalNettyServerCredentials.create(
+                ServerConnection.negotiator(security, budget, meters)));
+    EventLoopGroup loops =
+        Wire.loops(
+            "balsa-remote-server",
+            Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
+    Access access = new Access(options, callers);
+    InFlight inFlight = new InFlight(options.maxRequests());
+    server
+        .bossEventLoopGroup(loops)
+        .workerEventLoopGroup(loops)
+        .channelFactory(() -> new LimitedListener(options.maxConnections(), meters))
+        .directExecutor()
+        // MeteredCall applies the limit first, and reports it as a refusal.
+        .maxInboundMessageSize(maxMessageBytes + Wire.ENVELOPE_BYTES + 1)
+        .maxConcurrentCallsPerConnection(MAX_CALLS_PER_CONNECTION)
+        .flowControlWindow(4 << 20)
+        // These free the places of silent and dead connections.
+        .handshakeTimeout(10, TimeUnit.SECONDS)
+        .keepAliveTime(1, TimeUnit.MINUTES)
+        .permitKeepAliveTime(10, TimeUnit.SECONDS)
+        .intercept(access);
+    List<BindableService> services = new ArrayList<>();
+    services.add(new AdminService(groups, access, loops));
+    services.add(new BackupService(groups, access));
+    services.add(new HealthService(groups, inFlight, calls != null));
+    if (calls != null) {
+      services.add(new DataService(calls, access, inFlight, maxMessageBytes));
+    }
+    services.forEach(
+        service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));
+    try {
+      Server started = server.build().start();
+      if (!options.authorizer().equals(Authorizer.NO_ADMINS)) {
+        groups.node(0).allowHalt();
+      }
+      return new GrpcServer(started, loops, inFlight, budget, meters, given.getHostString());
+    } catch (IOException | RuntimeException e) {
+      var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+      throw new IOException(
+          "cannot serve clients on "
+              + bind
+              + " ("
+              + Objects.requireNonNullElse(e.getCause(), e)
+              + "); choose a free port on an address of this machine",
+          e);
+    }
+  }
+
+  public String address() {
+    return NetUtil.toSocketAddressString(host, port);
+  }
+
+  public int port() {
+    return port;
+  }
+
+  public void visitMetrics(MetricVisitor visitor) {
+    meters.visit(visitor, budget, inFlight);
+  }
+
+  /** See {@link RemoteServer#close}. */
+  public void close() {
+    server.shutdown();
+    try {
+      inFlight.drain(DRAIN);
+      // Pipelines never end by themselves; this lets their last responses out.
+      server.awaitTermination(100, TimeUnit.MILLISECONDS);
+      server.shutdownNow().awaitTermination(DRAIN.toSeconds(), TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      server.shutdownNow();
+      Thread.currentThread().interrupt();
+    }
+    loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(DRAIN.toMillis());
+  }
+}

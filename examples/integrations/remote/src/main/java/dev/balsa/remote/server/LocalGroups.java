@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.shard.Shards;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a server stands for: one group, or a host with shards.
+ *
+ * @param main the only group, or the catalog; its members are the hosts
+ */
+@NullMarked
+public record LocalGroups(
+    RaftNode<?> main, @Nullable RaftHost host, @Nullable Shards<?, ?, ?> shards) {
+  /** Gives the only group its real id, so that 0 is no way around the authorizer. */
+  long resolve(long group) {
+    return group == 0 && shards == null ? main.group() : group;
+  }
+
+  List<RaftNode<?>> all() {
+    if (host == null) {
+      return List.of(main);
+    }
+    List<RaftNode<?>> nodes = new ArrayList<>();
+    for (long id : new TreeSet<>(host.runningGroups())) {
+      host.find(id).ifPresent(nodes::add);
+    }
+    return nodes;
+  }
+
+  public RaftNode<?> node(long group) {
+    if (group == 0 || group == main.group()) {
+      return main;
+    }
+    if (host == null) {
+      throw new RequestRefusedException(
+          "UNKNOWN_SHARD",
+          "this service has only group " + main.group() + ", not " + group + "; name no shard");
+    }
+    return host.find(group)
+        .orElseThrow(
+            () ->
+                new RequestRefusedException(
+                    "NOT_HERE",
+                    "host "
+                        + main.self().id()
+                        + " does not run group "
+                        + group
+                        + "; use one of its hosts"));
+  }
+
+  Shards<?, ?, ?> requireShards() {
+    if (shards == null) {
+      throw new RequestRefusedException(
+          "INVALID",
+          "this service has one group and no shards; add, promote and remove members instead");
+    }
+    return shards;
+  }
+
+  /** Identifies the cluster. It is 0 until committed, because another leader could replace it. */
+  public long foundingId() {
+    Status status = main.status();
+    Founding founding = status.membership().founding();
+    return status.hardState().commit() >= founding.index() ? founding.id() : 0;
+  }
+
+  Membership hosts() {
+    return main.status().membership();
+  }
+
+  /** The client address of the group's leader, unless that is this host or unknown. */
+  String otherLeader(RaftNode<?> node) {
+    return node.readyTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
+  }
+}

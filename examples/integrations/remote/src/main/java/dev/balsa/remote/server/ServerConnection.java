@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.remote.RemoteServer;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.AsciiString;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One client's connection. It sees each HTTP/2 frame before gRPC does, because gRPC buffers a whole
+ * message before it reports any of it. When memory is scarce, it disconnects a client that holds
+ * some and does not move it.
+ *
+ * <p><b>Threads.</b> Its event loop.
+ */
+@NullMarked
+final class ServerConnection extends Http2FrameListenerDecorator {
+  private static final Logger LOG = LoggerFactory.getLogger(RemoteServer.class);
+
+  /** With a direct executor, gRPC starts a call while it reads the call's headers. */
+  private static final ThreadLocal<ServerConnection> READING_HEADERS = new ThreadLocal<>();
+
+  private static final int SLOW_SECONDS = 5;
+
+  /** Flow control keeps responses well below this, but not trailers and acknowledgements. */
+  private static final int MAX_UNWRITTEN_BYTES = 512 << 10;
+
+  final MemoryBudget.Account account;
+  final PortMeters meters;
+
+  /** The size of an answer that did not fit, within the last second. For any thread. */
+  volatile int droppedAnswerBytes;
+
+  /** Its commands and queries in flight. For any thread. */
+  final AtomicInteger requests = new AtomicInteger();
+
+  /** How long its queries have run, in total. For any thread. */
+  final AtomicLong queryNanos = new AtomicLong();
+
+  /** Known from the first call on. HTTP/2 forbids a renegotiation that could change it. */
+  @Nullable CallerIdentity caller;
+
+  private final MemoryBudget budget;
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final Map<Integer, MeteredCall<?, ?>> calls = new HashMap<>();
+  private @Nullable ChannelHandlerContext context;
+  private int newestStream;
+
+  /** The client is slow until it has moved this many more bytes. */
+  private long owedBytes;
+
+  private int slowSeconds;
+
+  private ServerConnection(
+      GrpcHttp2ConnectionHandler grpc, MemoryBudget budget, PortMeters meters) {
+    super(grpc.decoder().frameListener());
+    this.grpc = grpc;
+    this.budget = budget;
+    this.meters = meters;
+    this.account = budget.newAccount();
+  }
+
+  /** Puts a connection in front of each handler that gRPC gives to {@code security}. */
+  static ProtocolNegotiator negotiator(
+      ProtocolNegotiator security, MemoryBudget budget, PortMeters meters) {
+    return new ProtocolNegotiator() {
+      @Override
+      public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        new ServerConnection(grpc, budget, meters).install();
+        return security.newHandler(grpc);
+      }
+
+      @Override
+      public AsciiString scheme() {
+        return security.scheme();
+      }
+
+      @Override
+      public void close() {
+        security.close();
+      }
+    };
+  }
+
+  private void install() {
+    grpc.decoder().frameListener(this);
+    grpc.connection()
+        .addListener(
+            new Http2ConnectionAdapter() {
+              @Override
+              public void onStreamClosed(Http2Stream stream) {
+                MeteredCall<?, ?> call = calls.remove(stream.id());
+                if (call != null) {
+                  call.end();
+                }
+              }
+            });
+  }
+
+  /** The connection of the call that is starting on this thread. */
+  static ServerConnection ofStartingCall() {
+    return Objects.requireNonNull(READING_HEADERS.get(), "a call started outside its headers");
+  }
+
+  void attach(MeteredCall<?, ?> starting) {
+    calls.put(newestStream, starting);
+  }
+
+  EventLoop loop() {
+    return Objects.requireNonNull(context).channel().eventLoop();
+  }
+
+  /** Notes that the client has sent or taken these bytes. */
+  void onMoved(long bytes) {
+    owedBytes -= bytes;
+  }
+
+  /** Settings are the first frame of every connection. */
+  @Override
+  public void onSettingsRead(ChannelHandlerContext from, Http2Settings settings)
+      throws Http2Exception {
+    if (context == null) {
+      context = from;
+      var timer = loop().scheduleWithFixedDelay(() -> onSecond(from), 1, 1, TimeUnit.SECONDS);
+      var unused = from.channel().closeFuture().addListener(closed -> timer.cancel(false));
+    }
+    super.onSettingsRead(from, settings);
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext from,
+      int stream,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean isExclusive,
+      int padding,
+      boolean isLast)
+      throws Http2Exception {
+    if (from.channel().isActive() && from.channel().bytesBeforeWritable() > MAX_UNWRITTEN_BYTES) {
+      evict(from, "it starts calls and does not read their responses");
+      return;
+    }
+    newestStream = stream;
+    READING_HEADERS.set(this);
+    try {
+      super.onHeadersRead(from, stream, headers, dependency, weight, isExclusive, padding, isLast);
+    } finally {
+      READING_HEADERS.remove();
+    }
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext from, int stream, ByteBuf data, int padding, boolean isLast)
+      throws Http2Exception {
+    MeteredCall<?, ?> call = calls.get(stream);
+    if (call == null || !call.admit(data, isLast)) {
+      return data.readableBytes() + padding; // dropped
+    }
+    // A copy, because a small frame would keep the whole buffer of its socket read.
+    ByteBuf copy = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(data));
+    try {
+      return super.onDataRead(from, stream, copy, padding, isLast);
+    } finally {
+      copy.release();
+    }
+  }
+
+  private void onSecond(ChannelHandlerContext channel) {
+    resetAnsweredStreams(channel);
+    droppedAnswerBytes = 0;
+    long waiting = calls.values().stream().mapToLong(MeteredCall::bytesWaitingForClient).sum();
+    if (owedBytes <= 0 || waiting <= MemoryBudget.SMALL_BYTES) {
+      owedBytes = waiting;
+      slowSeconds = 0;
+    } else if (++slowSeconds >= SLOW_SECONDS && budget.isScarce()) {
+      evict(
+          channel,
+          "%s bytes have waited for it for %s s, and other clients need the memory (memoryBytes=%s)"
+              .formatted(waiting, slowSeconds, budget.capacity));
+    }
+  }
+
+  /** A client may leave its half of a stream open for ever (RFC 9113, section 8.1). */
+  private void resetAnsweredStreams(ChannelHandlerContext channel) {
+    Http2Connection http2 = grpc.connection();
+    try {
+      http2.forEachActiveStream(
+          stream -> {
+            if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL) {
+              var unused =
+                  grpc.resetStream(
+                      channel, stream.id(), Http2Error.NO_ERROR.code(), channel.newPromise());
+              channel.flush();
+            }
+            return true;
+          });
+    } catch (Http2Exception e) {
+      grpc.onError(channel, true, e);
+    }
+  }
+
+  private void evict(ChannelHandlerContext channel, String why) {
+    meters.evictions.increment();
+    LOG.warn("disconnecting the client {}: {}", channel.channel().remoteAddress(), why);
+    // From the head of the pipeline: HTTP/2 and TLS would wait for the client to read their
+    // goodbye.
+    var unused = channel.pipeline().firstContext().close();
+  }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.RemoteServer;
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.util.Objects;
+import java.util.function.Supplier;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a server, as {@link RemoteServer.Builder} describes them.
+ *
+ * @param memoryBytes 0 for the default
+ * @param sessionSharePercent 0 for the default
+ */
+@NullMarked
+public record ServerOptions(
+    String bind,
+    @Nullable Tls tls,
+    boolean isPlaintext,
+    Authorizer authorizer,
+    int maxMessageBytes,
+    int maxConnections,
+    int maxRequests,
+    long memoryBytes,
+    int sessionSharePercent,
+    boolean bindsSessions) {
+
+  /** The managers for mutual TLS. Both suppliers are called for each connection. */
+  public record Tls(Supplier<KeyManager> keys, Supplier<TrustManager> clients) {
+    SslContext newContext() throws SSLException {
+      return GrpcSslContexts.configure(SslContextBuilder.forServer(keys.get()))
+          .trustManager(Objects.requireNonNull(clients.get(), "the trust manager is null"))
+          .clientAuth(ClientAuth.REQUIRE)
+          .build();
+    }
+  }
+
+  MemoryBudget newBudget() {
+    long minimum = MemoryBudget.minimum(maxMessageBytes);
+    if (memoryBytes == 0) {
+      // The maximum is Long.MAX_VALUE if the heap has no limit.
+      return new MemoryBudget(
+          Math.max(minimum, Math.min(Runtime.getRuntime().maxMemory() / 4, 1L << 40)),
+          maxMessageBytes);
+    }
+    if (memoryBytes < minimum) {
+      throw new InvalidOptionException(
+          "memoryBytes",
+          "memoryBytes must be at least %s for maxMessageBytes=%s, but is %s; raise it, or lower maxMessageBytes"
+              .formatted(minimum, maxMessageBytes, memoryBytes));
+    }
+    return new MemoryBudget(memoryBytes, maxMessageBytes);
+  }
+}

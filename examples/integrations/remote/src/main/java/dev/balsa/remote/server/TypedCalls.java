@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.remote.Protocol;
+import dev.balsa.remote.QueryHandler;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Runs one attempt of a request on the local replica. */
+@NullMarked
+public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
+    Protocol<C, R, Q, A> protocol,
+    LocalGroups groups,
+    LongFunction<CompletableFuture<Shards.Replica<R, M>>> replicas,
+    QueryHandler<M, Q, A> handler,
+    NestingLimit<C> commands,
+    NestingLimit<Q> queries) {
+
+  public TypedCalls(
+      Protocol<C, R, Q, A> protocol,
+      LocalGroups groups,
+      LongFunction<CompletableFuture<Shards.Replica<R, M>>> replicas,
+      QueryHandler<M, Q, A> handler) {
+    this(
+        protocol,
+        groups,
+        replicas,
+        handler,
+        new NestingLimit<>(protocol.commands()),
+        new NestingLimit<>(protocol.queries()));
+  }
+
+  /** A response without its value. It is built later, so that the apply thread does not do it. */
+  interface Reply {
+    Response.Builder start();
+  }
+
+  /**
+   * Takes a result or an answer as soon as it exists. Only its encoded size can be charged, and the
+   * apply thread could produce many before another thread encodes one.
+   */
+  interface Output {
+    /** Refuses a query that should not run after all. */
+    void beforeQuery();
+
+    void afterQuery(long elapsedNanos);
+
+    /** The client that proposes for the request's caller. */
+    <X, Y> TypedClient<X, Y> forCaller(RaftNode<?> node, TypedClient<X, Y> client);
+
+    void put(byte[] encoded);
+
+    void fail(String problem);
+  }
+
+  CompletableFuture<Reply> run(Request request, Output output) {
+    CompletableFuture<Shards.Replica<R, M>> found = replicas.apply(request.getShard());
+    return found.isDone() && !found.isCompletedExceptionally()
+        ? run(request, found.join(), output)
+        : found.thenCompose(replica -> run(request, replica, output));
+  }
+
+  private CompletableFuture<Reply> run(
+      Request request, Shards.Replica<R, M> replica, Output output) {
+    // A client with older records could not decode the later components.
+    int version = Math.max(1, request.getComponentVersion());
+    RaftNode<Applied<R>> node = replica.node();
+    return switch (request.getOperationCase()) {
+      case COMMAND ->
+          propose(client(node, output), request)
+              .thenApply(
+                  applied -> {
+                    encode(protocol.results(), applied.value(), version, output);
+                    long index = applied.index();
+                    boolean isDuplicate = applied.isDuplicate();
+                    return () -> from(node).setIndex(index).setDuplicate(isDuplicate);
+                  });
+      case QUERY -> query(replica, request, version, output);
+      case OPEN_SESSION -> {
+        requireSameRecords(protocol.commands(), request.getCommandRecords());
+        requireSameRecords(protocol.results(), request.getResultRecords());
+        yield client(node, output)
+            .openSession()
+            .thenApply(session -> () -> from(node).setSession(session.id()));
+      }
+      case CLOSE_SESSION ->
+          client(node, output)
+              .closeSession(request.getCloseSession())
+              .thenApply(none -> () -> from(node));
+      case OPERATION_NOT_SET ->
+          throw new RequestRefusedException(
+              "INVALID", "set one of command, query, open_session and close_session");
+    };
+  }
+
+  private TypedClient<C, R> client(RaftNode<Applied<R>> node, Output output) {
+    // The remote client retries, because it can choose another host.
+    return output.forCaller(
+        node, TypedClient.of(protocol.commands(), node).withRetryTime(Duration.ZERO));
+  }
+
+  private CompletableFuture<Applied<R>> propose(TypedClient<C, R> client, Request request) {
+    // A keyed command has no session, at whose start the records would be compared.
+    if (!request.getCommandRecords().isEmpty() || !request.getResultRecords().isEmpty()) {
+      requireSameRecords(protocol.commands(), request.getCommandRecords());
+      requireSameRecords(protocol.results(), request.getResultRecords());
+    }
+    C command = commands.decode(request.getCommand().toByteArray(), "INVALID_COMMAND");
+    // A sequence number without its session must not run without deduplication.
+    if (request.getSession() == 0 && request.getSequence() == 0) {
+      return request.getKey().isEmpty()
+          ? client.propose(command)
+          : client.proposeOnce(request.getKey(), command);
+    }
+    if (!request.getKey().isEmpty()) {
+      throw new RequestRefusedException("INVALID", "set a session or a key, not both");
+    }
+    return client.proposeInSession(
+        request.getSession(), request.getSequence(), request.getAcknowledged(), command);
+  }
+
+  private CompletableFuture<Reply> query(
+      Shards.Replica<R, M> replica, Request request, int version, Output output) {
+    if (request.getMinIndex() < 0) {
+      throw new RequestRefusedException(
+          "INVALID", "the index must be at least 0, but is " + request.getMinIndex());
+    }
+    Q query = queries.decode(request.getQuery().toByteArray(), "QUERY_FAILED");
+    Supplier<Reply> read =
+        () -> {
+          output.beforeQuery();
+          long startNanos = System.nanoTime();
+          try {
+            encode(protocol.answers(), handler.answer(replica.machine(), query), version, output);
+            return () -> from(replica.node());
+          } catch (Exception | StackOverflowError e) {
+            throw new RequestRefusedException("QUERY_FAILED", e.toString());
+          } finally {
+            output.afterQuery(System.nanoTime() - startNanos);
+          }
+        };
+    return request.hasMinIndex()
+        ? replica.node().readAtLeast(request.getMinIndex(), read)
+        : replica.node().read(read);
+  }
+
+  private Response.Builder from(RaftNode<?> node) {
+    return Response.newBuilder().setLeader(groups.otherLeader(node));
+  }
+
+  private static <T> void encode(Codec<T> codec, @Nullable T value, int version, Output output) {
+    try {
+      if (value != null) {
+        output.put(codec.encodeForVersion(value, version));
+      }
+    } catch (RuntimeException | StackOverflowError e) {
+      output.fail("the result does not encode: " + e);
+    }
+  }
+
+  /** Swapped components decode without an error, and the command would do something else. */
+  private static void requireSameRecords(Codec<?> codec, ByteString description) {
+    Optional<String> misread;
+    try {
+      misread = codec.findMisreadRecord(description.toByteArray());
+    } catch (IOException e) {
+      throw new RequestRefusedException("INVALID", "the client's records cannot be read: " + e);
+    }
+    if (misread.isPresent()) {
+      throw new RequestRefusedException(
+          "INVALID_COMMAND",
+          "the client's %s on the server; use the service's records".formatted(misread.get()));
+    }
+  }
+}
