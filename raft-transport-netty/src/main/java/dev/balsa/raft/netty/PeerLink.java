@@ -9,6 +9,7 @@ import dev.balsa.raft.netty.address.Address;
 import dev.balsa.raft.netty.flow.Queued;
 import dev.balsa.raft.netty.proto.Wire;
 import dev.balsa.raft.netty.wire.Handshakes;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import io.netty.channel.Channel;
@@ -327,7 +328,9 @@ final class PeerLink {
     }
     TransportOptions options = wiring.options();
     long min = options.reconnectMin.toMillis();
-    long longest = Math.min(options.reconnectMax.toMillis(), min << Math.min(failures, 30));
+    long longest =
+        ExponentialBackoff.delay(
+            min, options.reconnectMax.toMillis(), Integer.toUnsignedLong(failures));
     long wait = longest - ThreadLocalRandom.current().nextLong(longest / 2 + 1);
     redial = loop.schedule(this::dial, wait, TimeUnit.MILLISECONDS);
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
 import dev.balsa.remote.proto.DataGrpc;
@@ -251,7 +252,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
     }
     // A call that has met silence before waits longer, so that it ends even on a very slow link.
     int silences = sent.isEmpty() ? 0 : sent.values().iterator().next().attempt().call().silences;
-    Duration patience = pingTimeout.multipliedBy(1L << Math.min(silences, 10));
+    Duration patience = pingTimeout.multipliedBy(ExponentialBackoff.delay(1, 1024, silences));
     if (liveness.isOverdue(patience, sentBytes)) {
       sent.values().forEach(each -> each.attempt().call().silences++);
       close("no answer to a ping within pingTimeout=" + pingTimeout.toMillis() + " ms");

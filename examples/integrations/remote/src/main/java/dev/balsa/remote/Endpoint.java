@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -50,7 +51,7 @@ final class Endpoint {
 
   /** The pause doubles slowly, because finding a shard behind a proxy takes a dial per host. */
   boolean isPauseOver() {
-    return millisSinceDial() >= Math.min(MAX_PAUSE_MILLIS, 10L << Math.min(attempts / 2, 10));
+    return millisSinceDial() >= ExponentialBackoff.delay(10, MAX_PAUSE_MILLIS, attempts / 2);
   }
 
   void onDialed() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote;
 
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
@@ -184,8 +185,8 @@ final class ShardCalls {
       waiting.add(call);
     } else if (failure.getRetryable() && !isShed) {
       lastFailure = failure;
-      int doublings = route.isRedirect(failure) ? 0 : Math.min(call.retries++, 10);
-      long pause = Math.min(MAX_PAUSE_MILLIS, 5L << doublings);
+      int doublings = route.isRedirect(failure) ? 0 : call.retries++;
+      long pause = ExponentialBackoff.delay(5, MAX_PAUSE_MILLIS, doublings);
       Runnable retry = () -> send(call);
       // Later results may fill the table, and this number keeps them from being acknowledged.
       // Only a command that cannot have run may take a new one.

@@ -6,6 +6,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -36,7 +37,7 @@ final class Call<R, T extends @Nullable Object> {
   /** Started by the first failure, so that a request that succeeds at once needs no timer. */
   private @Nullable CompletableFuture<?> deadline;
 
-  private long backoffMillis = FIRST_BACKOFF_MILLIS;
+  private long retries;
   private long waitedMillis;
   private boolean maybeApplied;
 
@@ -172,9 +173,9 @@ final class Call<R, T extends @Nullable Object> {
     if (deadline == null || deadline.isCompletedExceptionally()) {
       deadline = node.after(retryTime.minusMillis(waitedMillis));
     }
-    long pauseMillis = backoffMillis;
+    long pauseMillis =
+        ExponentialBackoff.delay(FIRST_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, retries++);
     waitedMillis += pauseMillis;
-    backoffMillis = Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
     then(
         node.after(Duration.ofMillis(pauseMillis)),
         (none, timerFailure) -> {

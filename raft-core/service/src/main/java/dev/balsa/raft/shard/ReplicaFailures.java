@@ -2,6 +2,7 @@
 package dev.balsa.raft.shard;
 
 import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.util.HashMap;
 import java.util.Map;
@@ -40,7 +41,8 @@ final class ReplicaFailures {
 
   private record Failure(String problem, long at, long reportAt, String reported) {}
 
-  record FailedStart(Throwable cause, long at, long pauseMillis) {}
+  /** A failed start, and how many starts in a row have failed since the operator last asked. */
+  record FailedStart(Throwable cause, long at, long pauseMillis, long inARow) {}
 
   private final Cluster cluster;
 
@@ -95,7 +97,8 @@ final class ReplicaFailures {
   /** Lets the next start begin at once. */
   void endPause(long id) {
     failures.remove(id);
-    failedStarts.computeIfPresent(id, (key, last) -> new FailedStart(last.cause(), last.at(), 0));
+    failedStarts.computeIfPresent(
+        id, (key, last) -> new FailedStart(last.cause(), last.at(), 0, 0));
   }
 
   void forgetStart(long id) {
@@ -108,10 +111,13 @@ final class ReplicaFailures {
 
   void onStartFailed(long id, Throwable cause) {
     FailedStart last = failedStarts.get(id);
-    long doubled = Math.max(MIN_RETRY_MILLIS, last == null ? 0 : 2 * last.pauseMillis());
+    long earlier = last == null ? 0 : last.inARow();
     boolean canPass = hasCause(cause, TransientStorageException.class);
-    long pause = canPass ? Math.min(doubled, MAX_RETRY_MILLIS) : PATIENCE_MILLIS;
-    failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause));
+    long pause =
+        canPass
+            ? ExponentialBackoff.delay(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS, earlier)
+            : PATIENCE_MILLIS;
+    failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause, earlier + 1));
   }
 
   /** Records a failed step, while {@code unfinished} shards on this host have steps left. */

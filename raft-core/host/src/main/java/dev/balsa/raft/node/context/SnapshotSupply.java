@@ -5,6 +5,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -118,7 +119,7 @@ public final class SnapshotSupply implements GroupPart {
   /** The time limit of work that cannot be interrupted. */
   public final class Deadline {
     private final String what;
-    private long limit = ATTEMPT_TIMEOUTS * electionTicks;
+    private long timeouts;
     private long dueAt = NEVER;
     private boolean isOverdue;
 
@@ -127,8 +128,12 @@ public final class SnapshotSupply implements GroupPart {
     }
 
     public void start() {
-      dueAt = group.ticks() + limit;
+      dueAt = group.ticks() + limit();
       group.touch();
+    }
+
+    private long limit() {
+      return ExponentialBackoff.delay(ATTEMPT_TIMEOUTS * electionTicks, Long.MAX_VALUE, timeouts);
     }
 
     public void end() {
@@ -144,8 +149,8 @@ public final class SnapshotSupply implements GroupPart {
       if (now >= dueAt) {
         dueAt = NEVER;
         isOverdue = true;
-        long seconds = context.options.tick().multipliedBy(limit).toSeconds();
-        limit *= 2;
+        long seconds = context.options.tick().multipliedBy(limit()).toSeconds();
+        timeouts++;
         onFailure(new IOException("the " + what + " is not complete after " + seconds + " s"));
       }
     }

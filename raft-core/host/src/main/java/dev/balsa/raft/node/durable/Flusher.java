@@ -6,6 +6,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -28,7 +29,7 @@ public final class Flusher {
   private final GroupCore core;
   private final DurableMachine machine;
   private CompletableFuture<DatabaseFlush.Flushed> pending = new CompletableFuture<>();
-  private long patienceTicks;
+  private long timeouts;
   private long deadline = Long.MAX_VALUE;
 
   public Flusher(HostContext context, GroupHandle group, GroupCore core, DurableMachine machine) {
@@ -36,7 +37,6 @@ public final class Flusher {
     this.group = group;
     this.core = core;
     this.machine = machine;
-    this.patienceTicks = (long) PATIENCE * context.options.electionTicks();
   }
 
   /**
@@ -48,7 +48,7 @@ public final class Flusher {
       Runnable report, Consumer<DatabaseFlush.Flushed> onFlushed, Consumer<Throwable> onFailed) {
     CompletableFuture<DatabaseFlush.Flushed> result = new CompletableFuture<>();
     pending = result;
-    deadline = group.ticks() + patienceTicks;
+    deadline = group.ticks() + patienceTicks();
     group.touch();
     CompletableFuture<?> unused =
         result.whenComplete(
@@ -107,6 +107,11 @@ public final class Flusher {
                 + "; upgrade all members and call raiseFeatureLevel");
   }
 
+  private long patienceTicks() {
+    long first = (long) PATIENCE * context.options.electionTicks();
+    return ExponentialBackoff.delay(first, Long.MAX_VALUE, timeouts);
+  }
+
   public long dueTick() {
     return deadline;
   }
@@ -114,8 +119,8 @@ public final class Flusher {
   public void onTick(long now) {
     if (now >= deadline) {
       deadline = Long.MAX_VALUE;
-      long millis = context.options.tick().multipliedBy(patienceTicks).toMillis();
-      patienceTicks *= 2;
+      long millis = context.options.tick().multipliedBy(patienceTicks()).toMillis();
+      timeouts++;
       pending.completeExceptionally(
           new IOException("flush() did not complete in " + millis + " ms"));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.leadership;
 
+import dev.balsa.raft.spi.ExponentialBackoff;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -9,11 +10,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class TransferBackoff {
-  private static final int MAX_DOUBLINGS = 6;
+  private static final int MAX_TIMEOUTS = 64;
   private static final int RESET_TIMEOUTS = 256;
 
   private final long electionTimeout;
-  private int doublings;
+  private long doublings;
   private long lastEvent;
 
   TransferBackoff(long electionTimeout) {
@@ -24,7 +25,7 @@ final class TransferBackoff {
     if (now - lastEvent > RESET_TIMEOUTS * electionTimeout) {
       doublings = 0;
     }
-    return electionTimeout << doublings;
+    return ExponentialBackoff.delay(electionTimeout, MAX_TIMEOUTS * electionTimeout, doublings);
   }
 
   /** Whether the pause after the last event is still running. */
@@ -34,7 +35,7 @@ final class TransferBackoff {
 
   void onEvent(long now) {
     boolean isFirst = pause(now) == electionTimeout;
-    doublings = isFirst ? 1 : Math.min(MAX_DOUBLINGS, doublings + 1);
+    doublings = isFirst ? 1 : doublings + 1;
     lastEvent = now;
   }
 }

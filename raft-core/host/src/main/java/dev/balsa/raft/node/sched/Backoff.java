@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.sched;
 
+import dev.balsa.raft.spi.ExponentialBackoff;
+
 /**
  * How long to wait after something has failed that is to be tried again: one tick, and after each
  * further failure twice as long, up to a bound.
@@ -9,10 +11,7 @@ package dev.balsa.raft.node.sched;
  */
 public final class Backoff {
   private final int mostTicks;
-
-  /** How long the next pause is. Invariant: from 1 to {@code mostTicks}. */
-  private int ticks = 1;
-
+  private long failures;
   private long until;
 
   /**
@@ -26,8 +25,7 @@ public final class Backoff {
 
   /** Something has failed at this tick. */
   public void begin(long now) {
-    until = now + ticks;
-    ticks = (int) Math.min(2L * ticks, mostTicks);
+    until = now + ExponentialBackoff.delay(1, mostTicks, failures++);
   }
 
   /** The tick at which the last pause is over. */
@@ -37,6 +35,6 @@ public final class Backoff {
 
   /** All is well: the next pause will be a short one. */
   public void end() {
-    ticks = 1;
+    failures = 0;
   }
 }

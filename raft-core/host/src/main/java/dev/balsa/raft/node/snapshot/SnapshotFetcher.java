@@ -12,6 +12,7 @@ import dev.balsa.raft.node.durable.CheckpointFetch;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.sched.Backoff;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
 import java.io.IOException;
@@ -49,8 +50,10 @@ final class SnapshotFetcher {
 
   private boolean isFetching;
 
-  /** After a corrupt checkpoint. The next one costs a whole transfer, and may be the same. */
-  private long rejectionPause;
+  /**
+   * Corrupt checkpoints in a row from one sender. The next costs a transfer, and may be the same.
+   */
+  private long rejectedInARow;
 
   private long rejectedFrom;
   private long rejectedUntil;
@@ -210,17 +213,18 @@ final class SnapshotFetcher {
   /** The checkpoint that was fetched last is corrupt. */
   void onRejected(long index) {
     long timeout = context.options.electionTicks();
-    rejectionPause =
-        lastSender == rejectedFrom && rejectionPause > 0
-            ? Math.min(2 * rejectionPause, MAX_REJECTION_PAUSE * timeout)
-            : timeout;
+    if (lastSender != rejectedFrom) {
+      rejectedInARow = 0;
+    }
     rejectedFrom = lastSender;
-    rejectedUntil = group.ticks() + rejectionPause;
+    rejectedUntil =
+        group.ticks()
+            + ExponentialBackoff.delay(timeout, MAX_REJECTION_PAUSE * timeout, rejectedInARow++);
     rejections.onRejected(lastSender, index);
   }
 
   void onRestored() {
-    rejectionPause = 0;
+    rejectedInARow = 0;
   }
 
   private String reason() {

@@ -5,6 +5,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import java.nio.file.FileSystemException;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +43,7 @@ public final class Retries implements GroupPart {
   /** Does {@code again} after a pause. */
   void add(Throwable cause, int failures, Runnable again) {
     LOG.warn("group {}: tries once more to open a file: {}", group.id(), cause.toString());
-    after(Math.min(1L << failures - 1, context.options.electionTicks()), again);
+    after(ExponentialBackoff.delay(1, context.options.electionTicks(), failures - 1L), again);
   }
 
   /** Does {@code again} after so many ticks. */
