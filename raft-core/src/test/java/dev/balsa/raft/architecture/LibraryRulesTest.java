@@ -13,6 +13,7 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import dev.balsa.raft.quorum.Quorum;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -27,18 +28,20 @@ class LibraryRulesTest {
   @ArchTest static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..");
 
   @ArchTest
-  static final ArchRule theHostUsesOnlyThePublicAlgorithm =
+  static final ArchRule theHostUsesOnlyThePublicAlgorithmAndQuorum =
       noClasses()
           .that()
           .resideInAPackage(ROOT + ".node..")
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              ROOT + ".engine..",
-              ROOT + ".log..",
-              ROOT + ".tracker..",
-              ROOT + ".membership..",
-              ROOT + ".quorum..");
+          .dependOnClassesThat(
+              JavaClass.Predicates.resideInAnyPackage(
+                      ROOT + ".engine..",
+                      ROOT + ".log..",
+                      ROOT + ".tracker..",
+                      ROOT + ".membership..",
+                      ROOT + ".quorum..")
+                  // An immutable value. With it, the host counts majorities as the core does.
+                  .and(DescribedPredicate.not(JavaClass.Predicates.type(Quorum.class))));
 
   @ArchTest
   static final ArchRule onlyOnePackageMakesThreadsAndReadsTheClock =

@@ -3,7 +3,9 @@ package dev.balsa.raft.quorum;
 
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Membership;
+import java.util.Collection;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -33,11 +35,21 @@ public final class Quorum {
     return new Quorum(membership.voters(), membership.outgoingVoters());
   }
 
+  /** The majorities of these voters. */
+  public static Quorum of(Collection<Long> voters) {
+    return new Quorum(IdSet.of(voters.stream().mapToLong(id -> id).toArray()), IdSet.EMPTY);
+  }
+
+  /** Whether the voters that pass this test are a quorum; false if there are no voters. */
+  public boolean isMetBy(LongPredicate test) {
+    return reached(id -> test.test(id) ? 1 : 0) > 0;
+  }
+
   /**
    * The highest value that a quorum has reached: the commit index of acknowledged indices, the
    * confirmed round of echoed rounds, the newest moment at which a quorum was in contact.
    *
-   * @param reached how far each voter is, at least 0
+   * @param reached how far each voter is
    * @return 0 if there are no voters
    */
   public long reached(LongUnaryOperator reached) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.model.IdSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -102,6 +103,18 @@ class QuorumTest {
       holders += (half & 1 << i) != 0 && (digits >> 2 * i & 3) >= index ? 1 : 0;
     }
     return voters == 0 || holders > voters / 2.0;
+  }
+
+  @Test
+  void aQuorumIsMetByAMajorityOfEachHalf() {
+    Quorum joint = Quorum.of(IdSet.of(3, 4, 5), IdSet.of(1, 2, 3));
+    assertThat(joint.isMetBy(Set.of(2L, 3L, 4L)::contains)).isTrue();
+    assertThat(joint.isMetBy(Set.of(3L, 4L, 5L)::contains)).isFalse();
+    assertThat(joint.isMetBy(Set.of(1L, 2L, 3L)::contains)).isFalse();
+    Quorum four = Quorum.of(List.of(4L, 2L, 3L, 1L));
+    assertThat(four.isMetBy(id -> id >= 2)).isTrue();
+    assertThat(four.isMetBy(id -> id >= 3)).isFalse();
+    assertThat(Quorum.NONE.isMetBy(id -> true)).isFalse();
   }
 
   /** What everything hangs on: two sets of voters that both win share a voter of each half. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import dev.balsa.raft.model.Membership;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Map;
@@ -137,6 +138,14 @@ public interface MachineControl {
      * those of a majority of {@code members}, each with the majority's for {@link #checkShapes}.
      */
     Map<Long, byte[]> outliers(Map<Long, byte[]> statements, int members);
+
+    /**
+     * The same for those that conflict with a quorum of this configuration, in which learners do
+     * not count. The host calls this one. The default counts all members alike.
+     */
+    default Map<Long, byte[]> outliers(Map<Long, byte[]> statements, Membership members) {
+      return outliers(statements, members.members().size());
+    }
 
     /** Whether any codec of this machine is derived from records. Constant. */
     boolean hasShapes();

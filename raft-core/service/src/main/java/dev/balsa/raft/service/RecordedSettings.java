@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.MachineControl;
@@ -12,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -196,6 +199,16 @@ final class RecordedSettings implements MachineControl.Settings {
 
   @Override
   public Map<Long, byte[]> outliers(Map<Long, byte[]> statements, int members) {
+    return outliers(statements, agreeing -> 2 * agreeing.size() > members);
+  }
+
+  @Override
+  public Map<Long, byte[]> outliers(Map<Long, byte[]> statements, Membership members) {
+    // Outliers stop. If learners counted, they could stop a quorum of the voters.
+    return outliers(statements, agreeing -> Quorum.of(members).isMetBy(agreeing::contains));
+  }
+
+  private Map<Long, byte[]> outliers(Map<Long, byte[]> statements, Predicate<List<Long>> prevails) {
     Map<Long, byte[]> outliers = new TreeMap<>();
     if (shapes.version() >= version) {
       return outliers; // each member checks itself against the recorded shapes
@@ -203,7 +216,9 @@ final class RecordedSettings implements MachineControl.Settings {
     Map<Long, Shapes> stated = new TreeMap<>();
     statements.forEach((member, bytes) -> stated.put(member, usableShapes(parse(bytes))));
     for (Shapes common : stated.values()) {
-      if (2 * Collections.frequency(stated.values(), common) > members) {
+      List<Long> agreeing =
+          stated.keySet().stream().filter(id -> common.equals(stated.get(id))).toList();
+      if (prevails.test(agreeing)) {
         stated.forEach(
             (member, theirs) -> {
               // One direction alone is an addition, which a rolling deploy may make.

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
@@ -122,15 +123,13 @@ record Cluster(
   }
 
   boolean hasQuorum(Collection<Long> hosts) {
-    return 2 * unreachable(hosts).size() < hosts.size();
+    return Quorum.of(hosts).isMetBy(host::isReachable);
   }
 
   /** Whether a majority of these hosts is reachable and has the shard's data. */
   boolean hasQuorum(long id, Collection<Long> hosts) {
     Set<Long> empty = catalog.inventory(id).empty();
-    return 2
-            * hosts.stream().filter(each -> host.isReachable(each) && !empty.contains(each)).count()
-        > hosts.size();
+    return Quorum.of(hosts).isMetBy(each -> host.isReachable(each) && !empty.contains(each));
   }
 
   /** The leftovers of a shard, without those that an ordinary move is about to delete. */

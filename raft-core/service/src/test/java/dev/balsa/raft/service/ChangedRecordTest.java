@@ -205,4 +205,39 @@ class ChangedRecordTest {
     assertThat(group.failureOf(group.client(1).propose(new Unmarked.Refund())))
         .hasMessageContaining("VERSION_TOO_LOW");
   }
+
+  /** Leaves the leader, which it returns, as the only incoming voter. No shapes are recorded. */
+  private static long demoteFollowersAndSwapTheirRecords(Deployment group, boolean staysJoint) {
+    Codec<First.Command> derived = Codec.of(First.Command.class);
+    Release unchecked = new Release(Codec.of(derived::write, derived::read), 1, false, List.of());
+    IDS.forEach(id -> group.start(id, unchecked));
+    long leader = group.leader();
+    group.propose(leader, PAY);
+    group.demoteFollowers();
+    if (!staysJoint) {
+      group.await(
+          group.nodes.get(leader).leaveJoint(group.nodes.get(leader).status().membership().id()));
+    }
+    group.run(1_000);
+    IDS.forEach(group::crash);
+    IDS.forEach(id -> group.start(id, id == leader ? FIRST : SWAPPED));
+    group.run(10_000);
+    return leader;
+  }
+
+  @Test
+  void learnersWithOtherRecordsDoNotOutvoteTheVoters() {
+    Deployment group = new Deployment();
+    long voter = demoteFollowersAndSwapTheirRecords(group, false);
+    assertThat(IDS)
+        .filteredOn(id -> group.nodes.get(id).state() != NodeState.FAILED)
+        .containsExactly(voter);
+  }
+
+  @Test
+  void oneHalfOfAJointConfigurationDoesNotStopTheOther() {
+    Deployment group = new Deployment();
+    demoteFollowersAndSwapTheirRecords(group, true);
+    assertThat(group.onEach(RaftNode::state)).containsOnly(NodeState.RUNNING);
+  }
 }

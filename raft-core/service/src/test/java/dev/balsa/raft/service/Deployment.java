@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
@@ -156,6 +157,16 @@ final class Deployment {
   long leader() {
     runUntil(() -> nodes.values().stream().anyMatch(node -> node.readyTerm() > 0));
     return nodes.keySet().stream().filter(id -> nodes.get(id).readyTerm() > 0).findFirst().get();
+  }
+
+  /** Demotes both followers. A joint configuration stays until the test leaves it. */
+  void demoteFollowers() {
+    long leader = leader();
+    MembershipChange change = MembershipChange.none().leavingExplicitly();
+    for (long id : IDS) {
+      change = id == leader ? change : change.demote(id);
+    }
+    await(nodes.get(leader).changeMembership(change));
   }
 
   TypedClient<Object, String> client(long id) {

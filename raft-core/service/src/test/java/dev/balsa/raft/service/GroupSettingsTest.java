@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.service.Deployment.IDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.service.Deployment.Release;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -143,5 +144,24 @@ class GroupSettingsTest {
     group.machines.values().forEach(machine -> machine.control.settings.onState());
     var early = IDS.stream().map(id -> group.client(id).propose("a")).toList();
     early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
+  }
+
+  @Test
+  void aNewGroupInAJointConfigurationNeedsTheStatementsOfBothHalves() {
+    Deployment group = new Deployment();
+    group.network.intercept(
+        (message, delivery) -> {
+          if (!(message instanceof MemberQuery)) {
+            delivery.run();
+          }
+        });
+    IDS.forEach(id -> group.start(id, STRICT));
+    group.demoteFollowers();
+    group.run(5_000);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
+
+    group.network.intercept((message, delivery) -> delivery.run());
+    group.run(70_000);
+    assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
   }
 }

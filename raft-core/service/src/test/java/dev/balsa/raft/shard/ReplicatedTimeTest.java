@@ -5,11 +5,15 @@ import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.MemberPoll;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.Applied;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -255,5 +259,34 @@ class ReplicatedTimeTest {
         .forEach(hosts::await);
     hosts.run(500);
     assertThat(fired(1)).hasSize(calls).isEqualTo(fired(2)).isEqualTo(fired(3));
+  }
+
+  @Test
+  void inAJointConfigurationASlowClockDoesNotDecideWhileAVoterMayStillAnswer() {
+    hosts.begin();
+    long leader = hosts.leader();
+    long slow = leader % 3 + 1;
+    long late = slow % 3 + 1;
+    List<Runnable> held = new ArrayList<>();
+    hosts.network.intercept(
+        (message, delivery) -> {
+          if (message instanceof MemberPoll && message.from() == late) {
+            held.add(delivery);
+          } else {
+            delivery.run();
+          }
+        });
+    hosts.wallErrors.put(slow, -YEAR);
+    RaftNode<Applied<Long>> node = hosts.node(leader);
+    hosts.await(
+        node.changeMembership(
+            MembershipChange.none().demote(slow).demote(late).leavingExplicitly()));
+
+    long before = hosts.trueTime();
+    var grant = hosts.on(leader).client(SHARD).propose(new Leases.Grant(YEAR));
+    hosts.run(300);
+    assertThat(node.status().membership().isJoint()).isTrue();
+    held.forEach(Runnable::run);
+    assertThat(hosts.await(grant).value()).isBetween(before, hosts.trueTime());
   }
 }

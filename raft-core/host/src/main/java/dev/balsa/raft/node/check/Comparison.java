@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.check;
 
-import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.StateCheck.Outcome;
 import dev.balsa.raft.node.StateCheck.Replica;
 import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.CheckControl.Findings;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,18 +88,17 @@ final class Comparison {
         id, outcome, answer.text(), answer.sessionsHash(), answer.progress(), detail);
   }
 
-  /** Learners do not count, because they are often recent copies of one voter. */
+  /**
+   * Whether a quorum of at least two voters has these hashes. Learners do not count, because they
+   * are often recent copies of one voter.
+   */
   private static boolean isMajority(Answer hashes, Map<Long, Answer> all, Membership members) {
-    return isMajorityOf(members.voters(), hashes, all)
-        && (!members.isJoint() || isMajorityOf(members.outgoingVoters(), hashes, all));
-  }
-
-  private static boolean isMajorityOf(IdSet voters, Answer hashes, Map<Long, Answer> all) {
-    long equal =
+    List<Long> equal =
         all.entrySet().stream()
-            .filter(each -> voters.contains(each.getKey()) && each.getValue().hasHashesOf(hashes))
-            .count();
-    return equal >= 2 && equal > voters.size() / 2;
+            .filter(each -> members.isVoter(each.getKey()) && each.getValue().hasHashesOf(hashes))
+            .map(Map.Entry::getKey)
+            .toList();
+    return equal.size() >= 2 && Quorum.of(members).isMetBy(equal::contains);
   }
 
   /** A member stays named until it has been compared and found equal, or has left the group. */

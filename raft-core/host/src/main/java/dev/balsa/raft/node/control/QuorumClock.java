@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.control;
 
-import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.MemberId;
-import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
-import java.util.Arrays;
+import dev.balsa.raft.quorum.Quorum;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -108,49 +106,24 @@ final class QuorumClock {
   }
 
   private void evaluate(Status status, Map<Long, MemberPolls.Answer> answers) {
-    Membership members = status.membership();
-    long[] offsets = sortedOffsets(members.voters(), answers);
-    long reached = reachedByMajority(offsets);
-    if (members.isJoint()) {
-      reached =
-          Math.min(reached, reachedByMajority(sortedOffsets(members.outgoingVoters(), answers)));
-    }
+    Quorum quorum = Quorum.of(status.membership());
+    // A minority of fast clocks cannot raise this.
+    long reached = quorum.reached(id -> offsetOf(answers.get(id), UNKNOWN));
     if (reached == UNKNOWN) {
       return;
     }
     // A floor from a slow clock is safe, but the time would jump when the last voter answers.
+    long highestPossible = quorum.reached(id -> offsetOf(answers.get(id), Long.MAX_VALUE));
     boolean hasWaited =
         monotonic - polledAt >= context.options.electionTicks() * context.options.tick().toMillis();
-    if (offsets[0] != UNKNOWN || hasAgreement(offsets) || hasWaited) {
+    if (highestPossible <= reached + TOLERANCE || hasWaited) {
       floorOffset = reached;
       answers.forEach((id, answer) -> maybeWarn(status, id, answer.offsetMillis() - floorOffset));
     }
   }
 
-  private static long[] sortedOffsets(IdSet voters, Map<Long, MemberPolls.Answer> answers) {
-    return Arrays.stream(voters.toArray())
-        .map(
-            id -> {
-              MemberPolls.Answer answer = answers.get(id);
-              return answer == null ? UNKNOWN : answer.offsetMillis();
-            })
-        .sorted()
-        .toArray();
-  }
-
-  /** A minority of fast clocks cannot raise this. */
-  private static long reachedByMajority(long[] sorted) {
-    return sorted[(sorted.length - 1) / 2];
-  }
-
-  private static boolean hasAgreement(long[] sorted) {
-    int span = sorted.length / 2;
-    for (int i = 0; i + span < sorted.length; i++) {
-      if (sorted[i] != UNKNOWN && sorted[i + span] - sorted[i] <= TOLERANCE) {
-        return true;
-      }
-    }
-    return false;
+  private static long offsetOf(MemberPolls.@Nullable Answer answer, long ifMissing) {
+    return answer == null ? ifMissing : answer.offsetMillis();
   }
 
   private void maybeWarn(Status status, long member, long difference) {

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -265,11 +266,10 @@ public final class SettingsRecorder implements GroupPart {
   private void decide(Status status, Map<Long, byte[]> answers, boolean isOverdue) {
     Membership members = status.membership();
     boolean isComplete = members.members().stream().allMatch(m -> answers.containsKey(m.id()));
-    long voters = answers.keySet().stream().filter(members.voters()::contains).count();
     // A member that is down may run other code. Only a group without data does not wait for it.
     boolean mayDecide =
-        isComplete || (settings.isNewGroup() && 2 * voters > members.voters().size());
-    Map<Long, byte[]> outliers = settings.outliers(answers, members.members().size());
+        isComplete || (settings.isNewGroup() && Quorum.of(members).isMetBy(answers::containsKey));
+    Map<Long, byte[]> outliers = settings.outliers(answers, members);
     outliers.forEach(checks::send);
     // The other members would misread their commands, or stop at them.
     held.removeIf(forwarded -> outliers.containsKey(forwarded.from()));

@@ -11,8 +11,8 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.quorum.Quorum;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -142,11 +142,7 @@ record RecoveryPlanner(
               && voter.founding().equals(members.founding())
               && members.member(id).memberId().matches(voter.host());
         };
-    return Stream.of(members.voters(), members.outgoingVoters())
-        .allMatch(
-            half ->
-                half.isEmpty()
-                    || 2 * Arrays.stream(half.toArray()).filter(votes).count() > half.size());
+    return Quorum.of(members).isMetBy(votes);
   }
 
   /** Refuses a plan whose losses are no longer those that the operator has confirmed. */

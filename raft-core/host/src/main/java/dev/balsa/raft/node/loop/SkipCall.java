@@ -10,9 +10,9 @@ import dev.balsa.raft.node.apply.SkipAnswer;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.loop.SkipQuestion.Kind;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.SkipId;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -108,7 +108,7 @@ final class SkipCall {
       }
     }
     // Without a quorum of promises, most replicas could have to be reinstalled from a minority.
-    if (obstacles.isEmpty() && !isWaiting && isQuorum(members, agreed)) {
+    if (obstacles.isEmpty() && !isWaiting && Quorum.of(members).isMetBy(agreed::contains)) {
       begin(round == Kind.ASK ? Kind.PROMISE : Kind.DECIDE, now);
     } else if (!obstacles.isEmpty() || now >= deadline) {
       problem =
@@ -116,15 +116,6 @@ final class SkipCall {
               ? "a membership change is in progress; try again"
               : explain(obstacles, agreed);
     }
-  }
-
-  private static boolean isQuorum(Membership members, Set<Long> ids) {
-    return isMajority(members.voters().toArray(), ids)
-        && (!members.isJoint() || isMajority(members.outgoingVoters().toArray(), ids));
-  }
-
-  private static boolean isMajority(long[] voters, Set<Long> ids) {
-    return Arrays.stream(voters).filter(ids::contains).count() > voters.length / 2;
   }
 
   private static String describe(@Nullable SkipAnswer answer) {

@@ -7,15 +7,16 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.BootEpochs.Start;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -183,15 +184,11 @@ final class OwnRefusals {
    * rest.
    */
   private boolean hasRestoredMajorityWithout(long peer) {
+    LongPredicate accepts = id -> id != peer && refusals.get(id) != HandshakeRefusal.WRONG_CLUSTER;
     for (PeerGroup group : groups.all()) {
-      long[] voters = group.membership().voters().toArray();
-      long refusing =
-          Arrays.stream(voters)
-              .filter(id -> id == peer || refusals.get(id) == HandshakeRefusal.WRONG_CLUSTER)
-              .count();
       if (!isFounder(group.membership())
           || group.status().snapshotIndex() == 0
-          || 2 * refusing >= voters.length) {
+          || !Quorum.of(group.membership()).isMetBy(accepts)) {
         return false;
       }
     }

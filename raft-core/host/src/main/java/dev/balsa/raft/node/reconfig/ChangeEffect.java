@@ -6,6 +6,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.Transport;
 import java.util.Arrays;
 import java.util.Collection;
@@ -99,7 +100,7 @@ final class ChangeEffect {
   }
 
   private static boolean isMajority(Set<Long> voters, Set<Long> reachable) {
-    return voters.stream().filter(reachable::contains).count() > voters.size() / 2;
+    return Quorum.of(voters).isMetBy(reachable::contains);
   }
 
   /** The member that this step adds, or null. */

@@ -5,7 +5,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.context.Withdrawals;
-import java.util.Arrays;
+import dev.balsa.raft.quorum.Quorum;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -106,11 +106,7 @@ final class ResumeRules {
               && members.member(id).memberId().matches(voter.host())
               && (!inItsTerm || voter.term() == log.term());
         };
-    return Stream.of(members.voters(), members.outgoingVoters())
-        .allMatch(
-            half ->
-                half.isEmpty()
-                    || 2 * Arrays.stream(half.toArray()).filter(counts).count() > half.size());
+    return Quorum.of(members).isMetBy(counts);
   }
 
   /** Why the replica must stay withdrawn, with the remedy; null if it may resume. */

@@ -23,6 +23,10 @@ import org.junit.jupiter.api.Test;
 class ComparisonTest {
   /** One letter per member: its hash, in upper case under another schema, or '-' if it is down. */
   private static StateCheck compare(int voters, String hashes) {
+    return compare(IdSet.of(LongStream.rangeClosed(1, voters).toArray()), IdSet.EMPTY, hashes);
+  }
+
+  private static StateCheck compare(IdSet voting, IdSet outgoing, String hashes) {
     Map<Long, Answer> answers = new TreeMap<>();
     for (int i = 0; i < hashes.length(); i++) {
       char hash = hashes.charAt(i);
@@ -33,12 +37,14 @@ class ComparisonTest {
     }
     List<Member> all =
         LongStream.rangeClosed(1, hashes.length()).mapToObj(id -> Member.of(id, "m" + id)).toList();
-    IdSet voting = IdSet.of(LongStream.rangeClosed(1, voters).toArray());
-    IdSet learning = IdSet.of(LongStream.rangeClosed(voters + 1, hashes.length()).toArray());
+    IdSet learning =
+        IdSet.of(
+            LongStream.rangeClosed(1, hashes.length())
+                .filter(id -> !voting.plus(outgoing).contains(id))
+                .toArray());
     return Comparison.of(
         9,
-        new Membership(
-            new EntryId(1, 1), all, voting, IdSet.EMPTY, learning, IdSet.EMPTY, false, 3),
+        new Membership(new EntryId(1, 1), all, voting, outgoing, learning, IdSet.EMPTY, false, 3),
         answers);
   }
 
@@ -56,6 +62,22 @@ class ComparisonTest {
   void learnersAreComparedButDoNotCountTowardAMajority() {
     assertThat(compare(3, "aabbb").oddMembers()).containsExactly(3L, 4L, 5L);
     assertThat(compare(1, "abb").verdict()).isEqualTo(Verdict.UNDECIDED);
+  }
+
+  @Test
+  void aJointConfigurationNeedsAMajorityOfEachHalf() {
+    IdSet incoming = IdSet.of(3, 4, 5);
+    IdSet outgoing = IdSet.of(1, 2, 3);
+    assertThat(compare(incoming, outgoing, "baaab").oddMembers()).containsExactly(1L, 5L);
+    assertThat(compare(incoming, outgoing, "bbaaa").verdict()).isEqualTo(Verdict.UNDECIDED);
+  }
+
+  @Test
+  void aHalfWithOneVoterCanBePartOfAMajority() {
+    assertThat(compare(IdSet.of(1, 2, 3), IdSet.of(1), "aab").oddMembers()).containsExactly(3L);
+    assertThat(compare(IdSet.of(1), IdSet.of(1, 2, 3), "aab").oddMembers()).containsExactly(3L);
+    assertThat(compare(IdSet.of(1, 2, 3), IdSet.of(1), "baa").verdict())
+        .isEqualTo(Verdict.UNDECIDED);
   }
 
   @Test
