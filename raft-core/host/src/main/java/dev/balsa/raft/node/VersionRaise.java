@@ -7,6 +7,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayList;
@@ -22,43 +23,29 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Each step is started by the one before.
  */
 @NullMarked
-final class VersionRaise {
-  private final RaftNode<?> node;
-  private final GroupHandle group;
-  private final MemberPolls polls;
-  private final NodeOptions options;
-  private final int version;
-  private final CompletableFuture<@Nullable Void> result;
-
-  VersionRaise(
-      RaftNode<?> node,
-      GroupHandle group,
-      MemberPolls polls,
-      NodeOptions options,
-      int version,
-      CompletableFuture<@Nullable Void> result) {
-    this.node = node;
-    this.group = group;
-    this.polls = polls;
-    this.options = options;
-    this.version = version;
-    this.result = result;
-  }
-
+record VersionRaise(
+    RaftNode<?> node,
+    GroupHandle group,
+    MemberPolls polls,
+    NodeOptions options,
+    int version,
+    CompletableFuture<@Nullable Void> result) {
   void start() {
-    MemberPolls.Poll poll = polls.open();
+    Poll<MemberPolls.Answer> poll =
+        polls.open(node.clock().epochMillis()).schedule(0, 1, options.electionTicks());
     var unused = result.whenComplete((done, failure) -> poll.close());
-    then(node.readIndex(), () -> check(poll, options.electionTicks()));
+    then(node.readIndex(), () -> check(poll, 0));
   }
 
-  private void check(MemberPolls.Poll poll, int ticksLeft) {
+  /** {@code ticks} counts from the first check. */
+  private void check(Poll<MemberPolls.Answer> poll, long ticks) {
     Status status = node.status();
     String obstacle = obstacle(status, poll);
     if (polls.control().version() >= version) {
       result.complete(null);
     } else if (obstacle.isEmpty()) {
       then(node.proposeNoCopy(polls.control().versionEntry(version)), () -> result.complete(null));
-    } else if (ticksLeft == 0) {
+    } else if (poll.isOverdue(ticks)) {
       boolean isUnsupported =
           poll.answers.values().stream().anyMatch(answer -> answer.supportedVersion() < version);
       result.completeExceptionally(
@@ -70,14 +57,14 @@ final class VersionRaise {
               isUnsupported ? RefusedException.UNSUPPORTED_VERSION : ""));
     } else {
       if (status.membership().featureLevel() >= MachineControl.FEATURE_LEVEL) {
-        group.post(poll::ask);
+        group.post(() -> poll.ask(status.membership(), ticks));
       }
-      then(node.after(options.tick()), () -> check(poll, ticksLeft - 1));
+      then(node.after(options.tick()), () -> check(poll, ticks + 1));
     }
   }
 
   /** Empty if there is none. A member that cannot run the version would stop at the entry. */
-  private String obstacle(Status status, MemberPolls.Poll poll) {
+  private String obstacle(Status status, Poll<MemberPolls.Answer> poll) {
     Membership members = status.membership();
     if (members.featureLevel() < MachineControl.FEATURE_LEVEL) {
       return "it needs feature level %s, and the group is at level %s; call raiseFeatureLevel() first"

@@ -3,10 +3,9 @@ package dev.balsa.raft.node.check;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.control.MemberQueries;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -30,42 +29,32 @@ final class Gathering {
 
   private record Heard(Answer answer, long at, long changedAt) {}
 
-  private final MemberQueries queries;
-  private final long id;
   private final long index;
   private final long electionTicks;
-  private final long began;
   private final Map<Long, Heard> heard = new TreeMap<>();
 
-  /** Earlier polls stay open, because an answer over a slow link may take several periods. */
-  private final Deque<MemberQueries.Query> polls = new ArrayDeque<>();
-
-  private long pollAt;
+  /** Overdue when a member that has not answered is given up. */
+  private final Poll<byte[]> poll;
 
   /** With {@code index} 0, announces the check and waits until the members are free for it. */
   Gathering(MemberQueries queries, long id, long index, int electionTicks, long now) {
-    this.queries = queries;
-    this.id = id;
     this.index = index;
     this.electionTicks = electionTicks;
-    this.began = now;
+    byte[] question = ByteBuffer.allocate(QUESTION_BYTES).putLong(id).putLong(index).array();
+    int interval = (electionTicks + POLLS_PER_TIMEOUT - 1) / POLLS_PER_TIMEOUT;
+    long timeout = (index == 0 ? 1L : SILENT_TIMEOUTS) * electionTicks;
+    this.poll =
+        queries
+            .open(MemberQueries.STATE_CHECK, question)
+            .continuous()
+            .schedule(now, interval, timeout);
   }
 
   /** Returns whether no member is worth waiting for any more. */
   boolean advance(Membership members, long now) {
-    if (now >= pollAt) {
-      pollAt = now + (electionTicks + POLLS_PER_TIMEOUT - 1) / POLLS_PER_TIMEOUT;
-      byte[] question = ByteBuffer.allocate(QUESTION_BYTES).putLong(id).putLong(index).array();
-      polls.addLast(queries.open(MemberQueries.STATE_CHECK, question));
-      polls.getLast().ask();
-    }
-    for (MemberQueries.Query poll : polls) {
-      poll.answers.forEach((member, bytes) -> onAnswer(member, bytes, now));
-      poll.answers.clear();
-    }
-    if (polls.size() > SILENT_TIMEOUTS * POLLS_PER_TIMEOUT) {
-      polls.removeFirst().close();
-    }
+    poll.ask(members, now);
+    poll.answers.forEach((member, bytes) -> onAnswer(member, bytes, now));
+    poll.answers.clear();
     heard
         .values()
         .removeIf(last -> !last.answer.stage().isFinal() && isOver(last.at, SILENT_TIMEOUTS, now));
@@ -84,12 +73,12 @@ final class Gathering {
   private boolean isAwaited(long member, long now) {
     Heard last = heard.get(member);
     if (last == null) {
-      return !isOver(began, index == 0 ? 1 : SILENT_TIMEOUTS, now);
+      return !poll.isOverdue(now);
     }
     if (last.answer.stage() == Stage.WAITING) {
       return index != 0
           && !isOver(last.changedAt, STALLED_APPLY_TIMEOUTS, now)
-          && !isOver(began, CATCH_UP_TIMEOUTS, now);
+          && poll.age(now) < CATCH_UP_TIMEOUTS * electionTicks;
     }
     return !last.answer.stage().isFinal() && !isOver(last.changedAt, STALLED_HASH_TIMEOUTS, now);
   }
@@ -106,7 +95,6 @@ final class Gathering {
   }
 
   void close() {
-    polls.forEach(MemberQueries.Query::close);
-    polls.clear();
+    poll.close();
   }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
@@ -152,5 +153,10 @@ public final class HostContext {
    */
   public Mailbox snapshotsOf(long group) {
     return snapshotPool == null ? snapshots : snapshotPool.mailboxOf(group);
+  }
+
+  /** An id that no earlier question of this host has had. For any thread. */
+  public RequestId nextPollId() {
+    return new RequestId(identity.bootEpoch(), pollsSent.incrementAndGet());
   }
 }

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.Transport;
@@ -236,9 +237,9 @@ public final class ApplyLag implements GroupPart {
     return notice == null || group.ticks() >= notice.expiresAt ? CURRENT : notice.applied;
   }
 
-  /** A query that each member answers once it has applied this index. */
-  public MemberQueries.Query ask(long index) {
-    return queries.open(MemberQueries.APPLIED, encode(index));
+  /** A poll that each member answers once it has applied this index. It asks once per tick. */
+  public Poll<byte[]> ask(long index) {
+    return queries.open(MemberQueries.APPLIED, encode(index)).schedule(group.ticks(), 1, NEVER);
   }
 
   private static byte[] encode(long index) {

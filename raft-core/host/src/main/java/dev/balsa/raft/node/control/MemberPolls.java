@@ -4,13 +4,13 @@ package dev.balsa.raft.node.control;
 import dev.balsa.raft.message.MemberPoll;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +31,7 @@ public final class MemberPolls implements GroupPart {
   private final HostContext context;
   private final GroupCore core;
   private final MachineControl control;
-  private final Map<RequestId, Poll> open = new ConcurrentHashMap<>();
+  private final Map<RequestId, Poll<Answer>> open = new ConcurrentHashMap<>();
 
   /** The time that this member reports, and what receives the time in a peer's question. */
   LongSupplier time;
@@ -40,37 +40,6 @@ public final class MemberPolls implements GroupPart {
 
   /** {@code offsetMillis} is the member's time minus this host's monotonic clock. */
   public record Answer(long offsetMillis, int supportedVersion) {}
-
-  /**
-   * One question to all members. Answers to other polls do not count, as they may be out of date.
-   */
-  public final class Poll {
-    private final RequestId id =
-        new RequestId(context.identity.bootEpoch(), context.pollsSent.incrementAndGet());
-
-    /** By member id, this member's included. For any thread. */
-    public final Map<Long, Answer> answers = new ConcurrentHashMap<>();
-
-    /** Asks the members that have not answered. */
-    public void ask() {
-      Status status = core.status();
-      for (Member member : status.membership().members()) {
-        if (!answers.containsKey(member.id())) {
-          send(status, member.memberId(), id, false);
-        }
-      }
-    }
-
-    /** For any thread. */
-    public void close() {
-      open.remove(id);
-    }
-
-    private void record(long member, long epochMillis, int version) {
-      long clamped = Math.max(0, Math.min(epochMillis, MAX_EPOCH_MILLIS));
-      answers.putIfAbsent(member, new Answer(clamped - monotonicMillis(), version));
-    }
-  }
 
   public MemberPolls(HostContext context, GroupCore core, MachineControl control) {
     this.context = context;
@@ -84,21 +53,23 @@ public final class MemberPolls implements GroupPart {
     return control;
   }
 
-  /** A poll that has asked no peer yet, and must be closed. For any thread. */
-  public Poll open() {
-    return open(context.clock.epochMillis());
-  }
-
-  Poll open(long ownMillis) {
-    Poll poll = new Poll();
-    poll.record(context.identity.member().id(), ownMillis, control.supportedVersion());
-    open.put(poll.id, poll);
+  /** A poll that has only this member's answer so far, and must be closed. For any thread. */
+  public Poll<Answer> open(long ownMillis) {
+    RequestId id = context.nextPollId();
+    Poll<Answer> poll = new Poll<>(id, (any, to) -> send(to, id, false), open::remove);
+    poll.record(context.identity.member().id(), answer(ownMillis, control.supportedVersion()));
+    open.put(id, poll);
     return poll;
   }
 
+  private Answer answer(long epochMillis, int version) {
+    long clamped = Math.max(0, Math.min(epochMillis, MAX_EPOCH_MILLIS));
+    return new Answer(clamped - monotonicMillis(), version);
+  }
+
   /** Shows a peer this member's time. The answer is ignored. */
-  void announce(Status status, MemberId to) {
-    send(status, to, new Poll().id, false);
+  void announce(MemberId to) {
+    send(to, context.nextPollId(), false);
   }
 
   long monotonicMillis() {
@@ -110,23 +81,19 @@ public final class MemberPolls implements GroupPart {
     if (!(message instanceof MemberPoll received)) {
       return false;
     }
-    Status status = core.status();
-    MemberId sender = received.route().from();
+    Poll<Answer> poll = open.get(received.request());
     if (!received.isAnswer()) {
-      send(status, sender, received.request(), true);
+      send(received.route().from(), received.request(), true);
       onQuestion.accept(received.epochMillis());
-      return true;
-    }
-    Poll poll = open.get(received.request());
-    if (poll != null
-        && status.membership().contains(sender.id())
-        && received.route().to().equals(status.self())) {
-      poll.record(sender.id(), received.epochMillis(), received.supportedVersion());
+    } else if (poll != null) {
+      Answer answer = answer(received.epochMillis(), received.supportedVersion());
+      poll.onAnswer(core.status(), received.route(), answer);
     }
     return true;
   }
 
-  private void send(Status status, MemberId to, RequestId id, boolean isAnswer) {
+  private void send(MemberId to, RequestId id, boolean isAnswer) {
+    Status status = core.status();
     context.transport.send(
         status.group(),
         new MemberPoll(

@@ -4,17 +4,16 @@ package dev.balsa.raft.node.control;
 import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
@@ -42,52 +41,12 @@ public final class MemberQueries implements GroupPart {
   private final HostContext context;
   private final GroupCore core;
   private final Map<Integer, Handler> handlers = new TreeMap<>();
-  private final Map<RequestId, Query> open = new ConcurrentHashMap<>();
+  private final Map<RequestId, Poll<byte[]>> open = new ConcurrentHashMap<>();
 
   /** Answers the questions of one topic, this member's own included. */
   public interface Handler {
     /** May call {@code reply} later, on the loop, or never. A peer's bytes may be malformed. */
     void onQuestion(long from, byte[] question, Consumer<byte[]> reply);
-  }
-
-  /** One question to all members. Answers to other questions do not count. */
-  public final class Query {
-    private final RequestId id =
-        new RequestId(context.identity.bootEpoch(), context.pollsSent.incrementAndGet());
-    private final int topic;
-    private final byte[] question;
-
-    /** The first answer of each member, by ascending id. For any thread. */
-    public final Map<Long, byte[]> answers = new ConcurrentSkipListMap<>();
-
-    private Query(int topic, byte[] question) {
-      this.topic = topic;
-      this.question = question;
-    }
-
-    /** Asks the members that have not answered. Does nothing below the feature level. */
-    public void ask() {
-      Status status = core.status();
-      if (!isAvailable(status)) {
-        return;
-      }
-      for (Member member : status.membership().members()) {
-        long peer = member.id();
-        if (answers.containsKey(peer)) {
-          continue;
-        }
-        if (peer == status.self().id()) {
-          handle(topic, peer, question, answer -> answers.putIfAbsent(peer, answer));
-        } else {
-          send(member.memberId(), id, false, topic, question);
-        }
-      }
-    }
-
-    /** For any thread. */
-    public void close() {
-      open.remove(id);
-    }
   }
 
   public MemberQueries(HostContext context, GroupCore core) {
@@ -107,17 +66,30 @@ public final class MemberQueries implements GroupPart {
     handlers.put(topic, handler);
   }
 
-  /** A question that no member has been asked yet, and must be closed. For any thread. */
-  public Query open(int topic, byte[] question) {
-    Query query = new Query(topic, question);
-    open.put(query.id, query);
-    return query;
+  /** A poll that asks no member below the feature level, and must be closed. For any thread. */
+  public Poll<byte[]> open(int topic, byte[] question) {
+    Poll<byte[]> poll =
+        new Poll<>(
+            context.nextPollId(), (each, to) -> ask(each, to, topic, question), open::remove);
+    open.put(poll.id, poll);
+    return poll;
+  }
+
+  private void ask(Poll<byte[]> poll, MemberId to, int topic, byte[] question) {
+    Status status = core.status();
+    if (!isAvailable(status)) {
+      return;
+    }
+    if (to.id() == status.self().id()) {
+      handle(topic, to.id(), question, answer -> poll.record(to.id(), answer));
+    } else {
+      send(to, poll.id, false, topic, question);
+    }
   }
 
   /** Sends one member a question that needs no answer. The caller checks the feature level. */
   public void notify(MemberId to, int topic, byte[] question) {
-    RequestId id = new RequestId(context.identity.bootEpoch(), context.pollsSent.incrementAndGet());
-    send(to, id, false, topic, question);
+    send(to, context.nextPollId(), false, topic, question);
   }
 
   @Override
@@ -125,21 +97,16 @@ public final class MemberQueries implements GroupPart {
     if (!(message instanceof MemberQuery received)) {
       return false;
     }
-    Status status = core.status();
     MemberId sender = received.route().from();
+    Poll<byte[]> poll = open.get(received.request());
     if (!received.isAnswer()) {
       handle(
           received.topic(),
           sender.id(),
           received.payload(),
           answer -> send(sender, received.request(), true, received.topic(), answer));
-      return true;
-    }
-    Query query = open.get(received.request());
-    if (query != null
-        && status.membership().contains(sender.id())
-        && received.route().to().equals(status.self())) {
-      query.answers.putIfAbsent(sender.id(), received.payload());
+    } else if (poll != null) {
+      poll.onAnswer(core.status(), received.route(), received.payload());
     }
     return true;
   }

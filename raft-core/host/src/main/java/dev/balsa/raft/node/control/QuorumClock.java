@@ -4,10 +4,10 @@ package dev.balsa.raft.node.control;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.quorum.Quorum;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
@@ -37,9 +37,7 @@ final class QuorumClock {
   private final HostContext context;
   private final MemberPolls polls;
   private final Set<Long> warnedOf = new TreeSet<>();
-  private MemberPolls.@Nullable Poll poll;
-  private long polledAt;
-  private long askedAt;
+  private @Nullable Poll<MemberPolls.Answer> poll;
   private int answersSeen;
 
   /** The local clocks at the last {@link #update}. */
@@ -63,10 +61,10 @@ final class QuorumClock {
    * Reads the local clocks, and polls the members if that is due. Returns whether a floor is known.
    */
   boolean update(Status status) {
+    long previous = monotonic;
     readLocalClocks();
-    boolean isNew = poll == null || monotonic - polledAt >= POLL_INTERVAL;
-    if (isNew) {
-      if (poll != null && floorOffset == UNKNOWN && monotonic - askedAt < TOLERANCE) {
+    if (poll == null || poll.isOverdue(monotonic)) {
+      if (poll != null && floorOffset == UNKNOWN && monotonic - previous < TOLERANCE) {
         LOG.warn(
             "group {}: commands wait for the clocks of a quorum, and only members {} have answered; a custom transport must carry MemberPoll",
             status.group(),
@@ -74,18 +72,16 @@ final class QuorumClock {
       }
       close();
       poll = polls.open(polls.time.getAsLong());
-      polledAt = monotonic;
+      poll.schedule(monotonic, context.options.tick().toMillis(), POLL_INTERVAL);
+      poll.ask(status.membership(), monotonic);
       answersSeen = 0;
     }
-    MemberPolls.Poll current = Objects.requireNonNull(poll);
-    if (floorOffset == UNKNOWN || answersSeen != current.answers.size()) {
-      answersSeen = current.answers.size();
-      evaluate(status, current.answers);
+    if (floorOffset == UNKNOWN || answersSeen != poll.answers.size()) {
+      answersSeen = poll.answers.size();
+      evaluate(status, poll.answers, poll.age(monotonic));
     }
-    if (isNew
-        || (floorOffset == UNKNOWN && monotonic - askedAt >= context.options.tick().toMillis())) {
-      askedAt = monotonic;
-      current.ask();
+    if (floorOffset == UNKNOWN) {
+      poll.ask(status.membership(), monotonic);
     }
     return floorOffset != UNKNOWN;
   }
@@ -105,7 +101,7 @@ final class QuorumClock {
     elapsed += step;
   }
 
-  private void evaluate(Status status, Map<Long, MemberPolls.Answer> answers) {
+  private void evaluate(Status status, Map<Long, MemberPolls.Answer> answers, long waited) {
     Quorum quorum = Quorum.of(status.membership());
     // A minority of fast clocks cannot raise this.
     long reached = quorum.reached(id -> offsetOf(answers.get(id), UNKNOWN));
@@ -115,7 +111,7 @@ final class QuorumClock {
     // A floor from a slow clock is safe, but the time would jump when the last voter answers.
     long highestPossible = quorum.reached(id -> offsetOf(answers.get(id), Long.MAX_VALUE));
     boolean hasWaited =
-        monotonic - polledAt >= context.options.electionTicks() * context.options.tick().toMillis();
+        waited >= context.options.electionTicks() * context.options.tick().toMillis();
     if (highestPossible <= reached + TOLERANCE || hasWaited) {
       floorOffset = reached;
       answers.forEach((id, answer) -> maybeWarn(status, id, answer.offsetMillis() - floorOffset));

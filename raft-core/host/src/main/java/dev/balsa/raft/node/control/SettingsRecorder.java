@@ -17,6 +17,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.MachineControl;
@@ -92,9 +93,7 @@ public final class SettingsRecorder implements GroupPart {
   /** Until this index is applied, the log may hold settings that the machine does not show. */
   private long barrier;
 
-  private MemberQueries.@Nullable Query poll;
-  private long polledAt;
-  private long askedAt;
+  private @Nullable Poll<byte[]> poll;
   private long dueAt;
   private int pauseTimeouts = 1;
   private boolean areShapesTooLarge;
@@ -131,8 +130,7 @@ public final class SettingsRecorder implements GroupPart {
     } else if (question.length == 1 && question[0] == CHANGED) {
       pollSoon();
       if (poll != null) {
-        poll.answers.remove(from); // it may be from before a restart
-        askedAt = -1;
+        poll.forget(from); // the answer may be from before a restart
       }
     }
   }
@@ -247,15 +245,11 @@ public final class SettingsRecorder implements GroupPart {
         return;
       }
       poll = queries.open(MemberQueries.SETTINGS, new byte[] {STATE});
-      polledAt = now;
-      askedAt = -1;
+      poll.schedule(now, context.options.heartbeatTicks(), context.options.electionTicks());
     }
-    if (askedAt < 0 || now - askedAt >= context.options.heartbeatTicks()) {
-      askedAt = now;
-      poll.ask();
-    }
+    poll.ask(status.membership(), now);
     Map<Long, byte[]> answers = new TreeMap<>(poll.answers);
-    boolean isOverdue = now - polledAt >= context.options.electionTicks();
+    boolean isOverdue = poll.isOverdue(now);
     if (isOverdue
         || status.membership().members().stream()
             .allMatch(member -> answers.containsKey(member.id()) || !isUp(member))) {

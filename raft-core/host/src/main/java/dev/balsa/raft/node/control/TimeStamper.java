@@ -110,7 +110,7 @@ public final class TimeStamper implements GroupPart {
       Member leader = status.membership().member(status.leader());
       if (leader != null) {
         announcedTerm = status.hardState().term();
-        polls.announce(status, leader.memberId());
+        polls.announce(leader.memberId());
       }
     }
   }

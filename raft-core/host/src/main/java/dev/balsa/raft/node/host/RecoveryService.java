@@ -165,8 +165,7 @@ public final class RecoveryService {
 
   /** One question, repeated each tick to the hosts that have not answered. */
   private final class Survey {
-    private final RequestId id =
-        new RequestId(context.identity.bootEpoch(), context.pollsSent.incrementAndGet());
+    private final RequestId id = context.nextPollId();
     private final long begunNanos = context.clock.nanoTime();
     private final Map<Long, ReplicaReport> reports = new ConcurrentSkipListMap<>();
     private final long group;

@@ -17,6 +17,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.SnapshotAsk;
@@ -65,9 +66,7 @@ public final class EntrySkips implements GroupPart {
   /** The halt that is being watched; null if there is none. */
   private @Nullable SkipId halted;
 
-  private MemberQueries.@Nullable Query poll;
-  private long nextPoll;
-  private long askedAt;
+  private @Nullable Poll<byte[]> poll;
   private long announceAt;
   private boolean isAnnounced;
   private boolean wasAnnounced;
@@ -196,7 +195,6 @@ public final class EntrySkips implements GroupPart {
     halted = entry;
     isAnnounced = false;
     isPassedByPeer = false;
-    nextPoll = 0;
     announceAt = group.ticks() + context.options.electionTicks();
     scanned = entry == null ? 0 : entry.index();
   }
@@ -241,7 +239,7 @@ public final class EntrySkips implements GroupPart {
    */
   private void pollMembers(SkipId entry, Status status) {
     long now = group.ticks();
-    MemberQueries.Query current = poll;
+    Poll<byte[]> current = poll;
     if (current != null) {
       List<@Nullable SkipAnswer> answers =
           current.answers.values().stream()
@@ -256,15 +254,13 @@ public final class EntrySkips implements GroupPart {
         announce(entry);
       }
     }
-    if (now >= nextPoll) {
+    if (current == null || current.isOverdue(now)) {
       closePoll();
-      nextPoll = now + context.options.electionTicks();
       poll =
           queries.open(MemberQueries.SKIP, new SkipQuestion(SkipQuestion.Kind.ASK, entry).encode());
-    }
-    if (poll != null && (poll != current || (!isAnnounced && askedAt != now))) {
-      askedAt = now;
-      poll.ask();
+      poll.schedule(now, 1, context.options.electionTicks()).ask(status.membership(), now);
+    } else if (!isAnnounced) {
+      current.ask(status.membership(), now);
     }
   }
 

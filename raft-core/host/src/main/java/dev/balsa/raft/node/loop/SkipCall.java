@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.apply.SkipAnswer;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.loop.SkipQuestion.Kind;
 import dev.balsa.raft.quorum.Quorum;
@@ -37,9 +38,7 @@ final class SkipCall {
   private final NodeOptions options;
 
   private Kind round = Kind.ASK;
-  private MemberQueries.Query query;
-  private long deadline;
-  private long nextAsk;
+  private Poll<byte[]> poll;
 
   /** Whether the decision is known to be committed. */
   boolean isDecided;
@@ -52,12 +51,16 @@ final class SkipCall {
     this.without = without;
     this.queries = queries;
     this.options = options;
-    this.query = open();
-    this.deadline = now + (long) ROUND_TIMEOUTS * options.electionTicks();
+    this.poll = open(now);
   }
 
-  private MemberQueries.Query open() {
-    return queries.open(MemberQueries.SKIP, new SkipQuestion(round, entry).encode());
+  private Poll<byte[]> open(long now) {
+    long timeout =
+        (long) ROUND_TIMEOUTS * options.electionTicks()
+            + (isDeciding() ? HostSettings.requestTicks(options) : 0);
+    return queries
+        .open(MemberQueries.SKIP, new SkipQuestion(round, entry).encode())
+        .schedule(now, options.heartbeatTicks(), timeout);
   }
 
   @Nullable String problem() {
@@ -71,21 +74,20 @@ final class SkipCall {
 
   void advance(Status status, long now) {
     if (round == Kind.DECIDE) {
-      if (now >= deadline) {
+      if (poll.isOverdue(now)) {
         problem =
             "the decision was not seen to commit in time; the group needs a leader and a quorum."
                 + " Repeat the skip";
       }
-    } else if (query.answers.values().stream()
+    } else if (poll.answers.values().stream()
         .anyMatch(answer -> SkipQuestion.decodeAnswer(answer) == SkipAnswer.DECIDED)) {
       isDecided = true;
       begin(Kind.DECIDE, now);
     } else {
       evaluate(status, now);
     }
-    if (problem == null && !isDecided && now >= nextAsk) {
-      nextAsk = now + options.heartbeatTicks();
-      query.ask();
+    if (problem == null && !isDecided) {
+      poll.ask(status.membership(), now);
     }
   }
 
@@ -96,11 +98,11 @@ final class SkipCall {
     List<String> obstacles = new ArrayList<>();
     boolean isWaiting = false;
     for (Member member : members.members()) {
-      SkipAnswer answer = SkipQuestion.decodeAnswer(query.answers.get(member.id()));
+      SkipAnswer answer = SkipQuestion.decodeAnswer(poll.answers.get(member.id()));
       if (answer == wanted) {
         agreed.add(member.id());
       } else if (!without.contains(member.id())) {
-        if (answer == null && now < deadline) {
+        if (answer == null && !poll.isOverdue(now)) {
           isWaiting = true; // not named yet, or the operator might leave out a healthy member
         } else {
           obstacles.add("member " + MemberId.text(member.id()) + " " + describe(answer));
@@ -110,7 +112,7 @@ final class SkipCall {
     // Without a quorum of promises, most replicas could have to be reinstalled from a minority.
     if (obstacles.isEmpty() && !isWaiting && Quorum.of(members).isMetBy(agreed::contains)) {
       begin(round == Kind.ASK ? Kind.PROMISE : Kind.DECIDE, now);
-    } else if (!obstacles.isEmpty() || now >= deadline) {
+    } else if (!obstacles.isEmpty() || poll.isOverdue(now)) {
       problem =
           !MemberQueries.isAvailable(status)
               ? "a membership change is in progress; try again"
@@ -142,17 +144,12 @@ final class SkipCall {
   }
 
   private void begin(Kind next, long now) {
-    query.close();
+    poll.close();
     round = next;
-    query = open();
-    nextAsk = now;
-    deadline = now + (long) ROUND_TIMEOUTS * options.electionTicks();
-    if (next == Kind.DECIDE) {
-      deadline += HostSettings.requestTicks(options);
-    }
+    poll = open(now);
   }
 
   void close() {
-    query.close();
+    poll.close();
   }
 }

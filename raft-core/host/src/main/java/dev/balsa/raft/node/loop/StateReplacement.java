@@ -7,6 +7,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.durable.CheckpointServer;
@@ -51,8 +52,7 @@ public final class StateReplacement implements GroupPart {
   /** They share one outcome. Bounded by the request gate. */
   private final List<ReplaceAsk> asks = new ArrayList<>(0);
 
-  private MemberQueries.@Nullable Query query;
-  private long deadline;
+  private @Nullable Poll<byte[]> query;
 
   StateReplacement(
       HostContext context,
@@ -124,12 +124,12 @@ public final class StateReplacement implements GroupPart {
       end(ask -> ask.succeed(null));
     } else {
       query = open(CAN_SUPPLY, status.self().id(), status.hardState().commit());
-      deadline = group.ticks() + context.options.requestTimeout().dividedBy(context.options.tick());
-      query.ask();
+      long timeout = context.options.requestTimeout().dividedBy(context.options.tick());
+      query.schedule(group.ticks(), 0, timeout).ask(status.membership(), group.ticks());
     }
   }
 
-  private MemberQueries.Query open(byte kind, long member, long index) {
+  private Poll<byte[]> open(byte kind, long member, long index) {
     return queries.open(
         MemberQueries.STATE_SUPPLY,
         ByteBuffer.allocate(QUESTION_BYTES).put(kind).putLong(member).putLong(index).array());
@@ -137,8 +137,8 @@ public final class StateReplacement implements GroupPart {
 
   private void onRejected(long sender, long index) {
     // If this is lost, the next rejection repeats it.
-    MemberQueries.Query notice = open(CHECKPOINT_CORRUPT, sender, index);
-    notice.ask();
+    Poll<byte[]> notice = open(CHECKPOINT_CORRUPT, sender, index);
+    notice.ask(core.status().membership(), group.ticks());
     notice.close();
   }
 
@@ -179,7 +179,7 @@ public final class StateReplacement implements GroupPart {
 
   @Override
   public void onTick(long now) {
-    MemberQueries.Query asking = query;
+    Poll<byte[]> asking = query;
     if (asking == null) {
       return;
     }
@@ -191,14 +191,14 @@ public final class StateReplacement implements GroupPart {
       } else {
         end(ask -> ask.succeed(null));
       }
-    } else if (now >= deadline) {
+    } else if (asking.isOverdue(now)) {
       refuse(
           new Refusal(
               Refusal.Reason.TIMED_OUT,
               status.leader(),
               "no other voter has answered that it can supply the state; they are down, behind, halted or being repaired. Nothing was changed"));
     } else {
-      asking.ask();
+      asking.ask(status.membership(), now);
     }
   }
 

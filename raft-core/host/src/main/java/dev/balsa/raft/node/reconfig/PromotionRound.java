@@ -4,8 +4,8 @@ package dev.balsa.raft.node.reconfig;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.control.ApplyLag;
-import dev.balsa.raft.node.control.MemberQueries;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +24,7 @@ final class PromotionRound {
   private final long toApply;
 
   /** Null if there is no learner, or the question cannot be sent. */
-  private final MemberQueries.@Nullable Query applied;
-
-  private long askedAt = -1;
+  private final @Nullable Poll<byte[]> applied;
 
   PromotionRound(ApplyLag lag, Status status, MembershipChange change) {
     this.learners =
@@ -47,9 +45,8 @@ final class PromotionRound {
         continue;
       }
       boolean hasApplied = applied == null || applied.answers.containsKey(peer.id());
-      if (applied != null && !hasApplied && askedAt != now) {
-        askedAt = now;
-        applied.ask();
+      if (applied != null && !hasApplied) {
+        applied.ask(status.membership(), now);
       }
       if (peer.match() < toStore || !hasApplied) {
         return "member "

@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
@@ -44,15 +45,20 @@ public final class LogComparisons {
   /** How long voters wait for the other hosts; the catalog has time to resume meanwhile. */
   private static final int SEARCH_ROUNDS = 32;
 
-  private static final class Comparison {
-    final RequestId id;
-    final Map<Long, ResumeRules.Pair> answers = new TreeMap<>();
+  private final class Comparison {
+    final Poll<ResumeRules.Pair> poll;
+
+    /** The question: this replica's log in the current round. */
+    LogSummary own = LogSummary.absent(self, false);
+
     long rounds;
     int roundsWithLeader;
     int roundsWithVoters;
 
-    Comparison(RequestId id) {
-      this.id = id;
+    Comparison(long group) {
+      RequestId id = new RequestId(context.identity.bootEpoch(), ++sequence);
+      poll = new Poll<>(id, (any, to) -> send(group, to, id, false, own), any -> {});
+      poll.continuous();
     }
   }
 
@@ -84,11 +90,7 @@ public final class LogComparisons {
     for (long id : groups.ids()) {
       PeerGroup group = groups.find(id);
       if (group != null && !group.isOut() && context.directory.hasFinding(id)) {
-        advance(
-            group,
-            open.computeIfAbsent(
-                id,
-                any -> new Comparison(new RequestId(context.identity.bootEpoch(), ++sequence))));
+        advance(group, open.computeIfAbsent(id, Comparison::new));
       }
     }
     open.keySet().removeIf(id -> groups.find(id) == null || !context.directory.hasFinding(id));
@@ -97,9 +99,10 @@ public final class LogComparisons {
 
   private void advance(PeerGroup group, Comparison comparison) {
     long id = group.id();
-    LogSummary own = LogSummary.of(context, group.status(), LogSummary.absent(self, false));
+    comparison.own = LogSummary.of(context, group.status(), LogSummary.absent(self, false));
     ResumeRules rules =
-        new ResumeRules(own, comparison.answers.values(), peers.addresses().keySet());
+        new ResumeRules(
+            comparison.own, comparison.poll.answers.values(), peers.addresses().keySet());
     String contradiction = withdrawals.contradiction(id);
     // Compaction would hide the contradiction, and the only copy of those writes would be replaced.
     String objection =
@@ -118,7 +121,7 @@ public final class LogComparisons {
     }
     for (long host : rules.hostsToAsk()) {
       if (peers.supportsLevel(host, Withdrawals.FEATURE_LEVEL)) {
-        send(id, new MemberId(host, peers.reports().incarnation(host)), comparison.id, false, own);
+        comparison.poll.ask(new MemberId(host, peers.reports().incarnation(host)));
       }
     }
     // While the whole directory has a finding, LogProof reports for all groups.
@@ -199,8 +202,8 @@ public final class LogComparisons {
     PeerGroup group = groups.find(id);
     Comparison comparison = open.get(id);
     if (message.isAnswer()) {
-      if (group != null && comparison != null && comparison.id.equals(message.request())) {
-        comparison.answers.put(
+      if (group != null && comparison != null && comparison.poll.id.equals(message.request())) {
+        comparison.poll.record(
             message.from(),
             new ResumeRules.Pair(peer, LogSummary.of(context, group.status(), peer)));
       }
