@@ -151,8 +151,6 @@
     <skipE2e>false</skipE2e>
     <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. docs/internals/testing.md explains the tags. -->
     <test.left.out>extended | ((slow | e2e) &amp; !smoke)</test.left.out>
-    <!-- Whether the tests tagged "search" try all their seeds and states, or only a few. -->
-    <full.searches>false</full.searches>
     <jacoco.skip>true</jacoco.skip>
     <coverage.check.skip>${jacoco.skip}</coverage.check.skip>
     <static.checks>false</static.checks>
@@ -454,9 +452,6 @@
             <argLine>@{coverage.agent} ${test.jvm.args} -XX:+UseSerialGC ${test.compiler}</argLine>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.left.out}</excludedGroups>
-            <systemPropertyVariables>
-              <full.searches>${full.searches}</full.searches>
-            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <properties>
               <configurationParameters>
@@ -640,7 +635,6 @@
       <id>all</id>
       <properties>
         <test.left.out>extended</test.left.out>
-        <full.searches>true</full.searches>
         <static.checks>true</static.checks>
         <jacoco.skip>false</jacoco.skip>
         <!--
@@ -783,7 +777,7 @@
         <skipE2e>true</skipE2e>
       </properties>
     </profile>
-    <!-- Tests that are chosen with -Dtest run in full, also if they are slow, and print to the console. -->
+    <!-- Tests that are chosen with -Dtest run also if they are slow, and print to the console. -->
     <profile>
       <id>chosen-tests</id>
       <activation>
@@ -793,7 +787,6 @@
       </activation>
       <properties>
         <test.left.out>extended</test.left.out>
-        <full.searches>true</full.searches>
         <coverage.check.skip>true</coverage.check.skip>
         <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
       </properties>

@@ -52,5 +52,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B package -Pquick -pl raft-core,raft-storage-wal,raft-transport-netty -am --fail-at-end
+      - run: mvn -B package -pl raft-core,raft-storage-wal,raft-transport-netty -am --fail-at-end
         shell: bash

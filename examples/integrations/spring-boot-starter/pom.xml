@@ -19,6 +19,7 @@
     <release.skip>false</release.skip>
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot-4.version>4.2.0</spring-boot-4.version>
+    <skip.boot-4>true</skip.boot-4>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
@@ -126,7 +127,7 @@
           </archive>
         </configuration>
       </plugin>
-      <!-- The same classes are tested on both versions of Boot. -->
+      <!-- With -Pall, the same classes are tested on both versions of Boot. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -178,6 +179,8 @@
               <systemPropertyVariables>
                 <expected.boot>${spring-boot-4.version}</expected.boot>
               </systemPropertyVariables>
+              <skip>${skip.boot-4}</skip>
+              <excludedGroups>extended</excludedGroups>
               <reportsDirectory>${project.build.directory}/boot-4-reports</reportsDirectory>
             </configuration>
           </execution>
@@ -185,4 +188,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>all</id>
+      <properties>
+        <skip.boot-4>false</skip.boot-4>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -14,10 +14,12 @@ import dev.balsa.raft.simulator.SimulationFailure;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+@Tag("slow")
 class TornDatabaseTest {
   private static final Faults CRASHES =
       Faults.exactly(

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Injects the bugs of {@code planted/shards.txt}: the first, or those in {@code -Dshard.mutants}.
  */
+@Tag("slow")
 class ShardMutantsTest {
   private static final List<PlantedChange> MUTANTS =
       PlantedChange.readAll(Path.of("src/test/resources/planted/shards.txt"));

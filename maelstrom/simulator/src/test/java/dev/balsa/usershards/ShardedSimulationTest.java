@@ -21,11 +21,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Uses only the public API, as a user's test does. */
 class ShardedSimulationTest {
   @Test
+  @Tag("slow")
   void aCorrectServiceSurvivesMovesFaultsAndAnUpgrade() {
     SimulationReport report =
         ShardedSimulation.of(new LeaseService())
@@ -132,6 +134,7 @@ class ShardedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void findsLeasesThatExpireEarlyOnAllReplicas() {
     assertFinds(
         with(
@@ -226,6 +229,7 @@ class ShardedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void aLogThatRepairReplacesIsNotBlamedOnTheDatabase() {
     List<String> replaced = new ArrayList<>();
     // Not every seed loses a segment, rather than a snapshot or nothing.

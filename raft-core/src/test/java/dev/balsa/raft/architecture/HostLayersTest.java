@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.library.Architectures.LayeredArchitecture;
@@ -25,6 +26,7 @@ import java.util.TreeSet;
 
 /** The layers of the host, as docs/ARCHITECTURE.md lists them. */
 @AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class HostLayersTest {
   private static final String NODE = "dev.balsa.raft.node";
   private static final int MAX_CYCLE = 10;

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.balsa.raft.quorum.Quorum;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 
 /** The rules for the whole jar. The algorithm's own are in its {@code ArchitectureTest}. */
 @AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
+@ArchTag("slow")
 class LibraryRulesTest {
   private static final String ROOT = "dev.balsa.raft";
 

@@ -150,6 +150,7 @@ class DamageTest {
   @Tag("W8")
   @Tag("W9")
   @Tag("S19")
+  @Tag("slow")
   void everyFlippedBitIsHarmlessOrRefused() throws IOException {
     long bits = disk.bytes(segment(1)).length * 8L;
     long used = lastBatch()[1] * 8;

@@ -13,9 +13,11 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Dependencies point one way: {@code wal > {recovery > log, snapshot} > segment > format > fs}. */
+@Tag("slow")
 class LayersTest {
   private static final String ROOT = "dev.balsa.raft.wal";
   private static final JavaClasses CLASSES =

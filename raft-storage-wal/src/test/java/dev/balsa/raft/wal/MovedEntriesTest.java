@@ -33,7 +33,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Groups that hardly move beside groups that do: the log stays within its bound, and every group
  * holds what it should, wherever its entries stand by now.
  */
-@Tag("slow")
 class MovedEntriesTest {
   private static final Path DIRECTORY = Path.of("/wal");
 

@@ -47,7 +47,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -557,7 +556,6 @@ class OfflineRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
   void anyLostSectorLeavesAPrefixOfEachGroup() throws IOException {
     SimulatedFileSystem intact = files;
     for (Path file : intact.files()) {
@@ -575,7 +573,6 @@ class OfflineRecoveryTest {
   }
 
   @Test
-  @Tag("slow")
   void everyCrashLeavesAWholeLogOrOneThatTheSameCommandFinishes() throws IOException {
     SimulatedFileSystem intact = files;
     Random random = new Random(1);

@@ -32,7 +32,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * identifier of the last batch is there and the batch is not. That looks like damage to what was
  * acknowledged, and the log does not open.
  */
-@Tag("slow")
 class PowerCutTest {
   private static final List<Long> GROUPS = List.of(1L, 2L, 900L);
 

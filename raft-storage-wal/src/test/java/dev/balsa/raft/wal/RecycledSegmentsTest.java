@@ -30,7 +30,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Segments that are used again: what they held before is never taken for the log. */
-@Tag("slow")
 class RecycledSegmentsTest {
   private static final Path DIRECTORY = Path.of("/wal");
   private static final List<Long> GROUPS = List.of(1L);

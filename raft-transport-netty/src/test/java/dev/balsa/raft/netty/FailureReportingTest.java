@@ -33,7 +33,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -44,7 +43,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failed handshakes are logged, and a failed start or an odd close leaves nothing behind. */
 @Timeout(120)
-@Tag("slow")
 class FailureReportingTest {
   private static final long ONE = 7701;
   private static final long TWO = 7702;

@@ -10,9 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Dependencies point one way: {@code netty > {flow, wire > proto, tls > address > support}}. */
+@Tag("slow")
 class LayersTest {
   private static final String ROOT = "dev.balsa.raft.netty";
   private static final JavaClasses CLASSES =

@@ -47,7 +47,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("S8")
 @Timeout(120)
-@Tag("slow")
 class RemovedMemberTest {
   private static final long CLUSTER = 77;
   private static final List<Long> GROUPS = List.of(1L, 2L);

@@ -17,7 +17,6 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -87,7 +86,6 @@ class SharedThreadTest {
   }
 
   @Test
-  @Tag("slow")
   void aNodeThatIsStuckInItsListenerReleasesItsPort() throws Exception {
     CompletableFuture<Void> release = new CompletableFuture<>();
     try {

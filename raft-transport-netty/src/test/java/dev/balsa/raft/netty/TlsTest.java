@@ -44,7 +44,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Who is believed to be a member. */
 @Timeout(120)
-@Tag("slow")
 class TlsTest {
   private static final long CLUSTER = 77;
   private static final MemberId ONE = new MemberId(1, 10);

@@ -5,9 +5,11 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import dev.balsa.raft.architecture.PackageRules;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Commands and reports are on top, then one package per subject, then the results. */
+@Tag("slow")
 class ArchitectureTest extends PackageRules {
   private static final String ROOT = "dev.balsa.examples.bench";
   private static final JavaClasses CLASSES = moduleOf(Bench.class);

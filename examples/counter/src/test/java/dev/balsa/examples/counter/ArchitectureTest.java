@@ -2,7 +2,9 @@
 package dev.balsa.examples.counter;
 
 import dev.balsa.raft.architecture.PackageRules;
+import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class ArchitectureTest extends PackageRules {
   ArchitectureTest() {
     super(moduleOf(CounterMember.class));

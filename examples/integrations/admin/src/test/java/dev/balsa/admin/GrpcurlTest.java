@@ -18,12 +18,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real grpcurl, from PATH or GRPCURL, with only the schema that balsa-remote publishes. */
 @Timeout(120)
+@Tag("slow")
 class GrpcurlTest {
   @TempDir Path directory;
   private final List<String> command = new ArrayList<>();

@@ -2,7 +2,9 @@
 package dev.balsa.spring;
 
 import dev.balsa.raft.architecture.PackageRules;
+import org.junit.jupiter.api.Tag;
 
+@Tag("slow")
 class ArchitectureTest extends PackageRules {
   ArchitectureTest() {
     super(moduleOf(GroupService.class));

@@ -12,12 +12,14 @@ import dev.balsa.raft.architecture.PackageRules;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The layers of the key-value server: commands and tools on top, then {@code server}, its
  * subpackages, and the replicated state at the bottom.
  */
+@Tag("slow")
 class ArchitectureTest extends PackageRules {
   private static final String ROOT = "dev.balsa.examples.kv.";
   private static final String SERVER = ROOT + "server.";

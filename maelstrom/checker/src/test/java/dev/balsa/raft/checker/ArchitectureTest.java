@@ -13,12 +13,14 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * What lets the checker judge any service, in any world: it needs nothing, and the same history has
  * the same answer.
  */
+@Tag("slow")
 class ArchitectureTest {
   private static final int MAX_FILES = 32;
   private static final JavaClasses CLASSES =

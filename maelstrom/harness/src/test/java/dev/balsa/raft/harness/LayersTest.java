@@ -14,9 +14,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Package dependencies point one way, and packages stay small. */
+@Tag("slow")
 class LayersTest {
   private static final String ROOT = "dev.balsa.raft.harness";
   private static final int MAX_FILES = 32;

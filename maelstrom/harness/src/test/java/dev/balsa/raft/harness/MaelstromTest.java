@@ -18,6 +18,7 @@ class MaelstromTest {
   @TempDir private Path store;
 
   @Test
+  @Tag("smoke")
   void aCorrectNodeIsValidUnderFaults() throws Exception {
     int code =
         Runs.run(

@@ -5,8 +5,10 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import dev.balsa.raft.architecture.PackageRules;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class ArchitectureTest extends PackageRules {
   private static final JavaClasses CLASSES = moduleOf(Main.class);
 

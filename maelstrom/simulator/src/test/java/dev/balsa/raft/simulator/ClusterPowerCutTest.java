@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.tool.Ledger;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The power of all members fails at once; every acknowledged command is there afterwards. */
+@Tag("slow")
 class ClusterPowerCutTest {
   private static SimulationReport cut(Faults faults, int seeds) {
     SimulationReport report =

@@ -14,9 +14,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nothing in the simulated world may differ from one JVM to the next. */
+@Tag("slow")
 class DeterminismTest {
   private static final Set<String> CALLS =
       Set.of("nanoTime", "currentTimeMillis", "identityHashCode", "random", "randomUUID");

@@ -24,12 +24,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The exported API of the five published modules names only types that users can access. This
  * replaces javac's {@code -Xlint:exports}, which also rejects the JSpecify annotations.
  */
+@Tag("slow")
 class ExportedApiTest {
   private final Set<String> exported = new HashSet<>();
   private final Set<String> leaks = new TreeSet<>();

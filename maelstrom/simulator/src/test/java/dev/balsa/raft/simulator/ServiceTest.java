@@ -12,11 +12,9 @@ import dev.balsa.raft.spi.StateMachine;
 import java.nio.file.Path;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a service's own model finds, and nothing else would. */
-@Tag("slow")
 class ServiceTest {
   private static SimulationFailure failure(Simulation<?> simulation) {
     return catchThrowableOfType(SimulationFailure.class, () -> simulation.seeds(50).check());

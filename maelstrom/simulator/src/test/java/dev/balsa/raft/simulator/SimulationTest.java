@@ -13,11 +13,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-@Tag("slow")
 @Isolated("sets the system property that chooses the seed of every simulation")
 class SimulationTest {
   private static final long FIRST_SEED = 1;

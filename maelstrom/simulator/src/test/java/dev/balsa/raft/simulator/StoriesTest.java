@@ -9,6 +9,7 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -73,6 +74,7 @@ class StoriesTest {
   }
 
   @Test
+  @Tag("slow")
   void whatArrivedOfABrokenSnapshotIsGoneOnFromAlsoWhereMembersDieThen() {
     Profile profile = Profile.named("broken-snapshots");
     SimulationReport report =

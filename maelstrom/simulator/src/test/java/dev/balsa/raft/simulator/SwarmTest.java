@@ -7,9 +7,11 @@ import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.tool.Ledger;
 import dev.balsa.raft.simulator.tool.LedgerService;
 import java.lang.management.ManagementFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Mixed faults, other ones in each seed. */
+@Tag("slow")
 class SwarmTest {
   private static final int SEEDS = Integer.getInteger("seeds", 120);
   private static final long FIRST_SEED = Long.getLong("first-seed", 1);

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +43,7 @@ class BrokenCoresTest {
   }
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> eachBrokenCoreIsFound() {
     return Expedition.all().stream()
         .map(expedition -> dynamicTest(expedition.core(), () -> assertFound(expedition)));

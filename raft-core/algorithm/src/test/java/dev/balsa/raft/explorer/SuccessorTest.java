@@ -6,14 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.explorer.Bounds.Event;
 import dev.balsa.raft.model.MembershipChange;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A new incarnation under the id of member 3, whose original may be gone or still running. {@code
  * -Dexplorer.successorStates} sets how far each search goes.
  */
-@Tag("slow")
 class SuccessorTest {
   private static final long STATES = Long.getLong("explorer.successorStates", 40_000);
 

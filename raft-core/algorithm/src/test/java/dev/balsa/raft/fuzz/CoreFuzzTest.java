@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.fuzz;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -11,10 +12,20 @@ class CoreFuzzTest {
   private static final int EVENTS = 700;
 
   @Test
+  void figure3HoldsUnderAFewRandomSchedules() {
+    search(200);
+  }
+
+  @Test
+  @Tag("slow")
   void figure3HoldsUnderRandomSchedules() {
+    search(Integer.getInteger("fuzz.runs", 6000));
+  }
+
+  private static void search(int seeds) {
     Long only = Long.getLong("fuzz.seed");
     long first = only == null ? 1 : only;
-    long runs = only == null ? Integer.getInteger("fuzz.runs", 6000) : 1;
+    long runs = only == null ? seeds : 1;
     for (long seed = first; seed < first + runs; seed++) {
       try {
         new FuzzRun(seed).run(EVENTS);

@@ -8,11 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Thousands of groups on three hosts: what they cost, in counts and not in time. */
-@Tag("slow")
 class ManyGroupsTest {
   private static final int GROUPS = 2_000;
   private static final int HEARTBEAT_TICKS = 10;

@@ -25,6 +25,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -302,6 +303,7 @@ class ShardBackupTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 4})
+  @Tag("slow")
   void aShardRestoreThatIsKilledAtAnyStepCanBeRepeated(long repeatedOn) throws IOException {
     boolean wasDone = false;
     for (int steps = 1; !wasDone; steps += 1 + steps / 8) {

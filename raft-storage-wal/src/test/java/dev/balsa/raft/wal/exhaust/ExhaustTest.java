@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A few seconds of each exhaustor; {@code bin/exhaust} runs them to their end. */
-@Tag("slow")
 class ExhaustTest {
   private static final PrintStream SILENCE = new PrintStream(OutputStream.nullOutputStream());
 
@@ -92,6 +91,7 @@ class ExhaustTest {
 
   /** A coverage-guided run, in a process of its own. */
   @Test
+  @Tag("slow")
   void theFuzzerFindsNothing() throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

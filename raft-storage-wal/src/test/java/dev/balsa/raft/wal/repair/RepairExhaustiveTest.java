@@ -25,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every sector and byte of a log is corrupted in turn, and the repair is cut at every step. */
-@Tag("slow")
 @Tag("W33")
 class RepairExhaustiveTest {
   private static final int SECTOR = RecordedLog.SECTOR;
@@ -141,6 +140,7 @@ class RepairExhaustiveTest {
 
   @ParameterizedTest
   @ValueSource(ints = {8192, 32_768})
+  @Tag("slow")
   void noFlippedBitLosesTheState(int segmentBytes) throws IOException {
     RecordedLog log = compacted(segmentBytes);
     log.append(1, EntryType.CONFIGURATION);
@@ -196,6 +196,7 @@ class RepairExhaustiveTest {
 
   @Test
   @Tag("W35")
+  @Tag("slow")
   void noBadSectorLosesTheState() throws IOException {
     for (int seed = 0; seed < Integer.getInteger("repair.histories", 4); seed++) {
       assertThat(fatalSectors(randomHistory(new Random(seed)), Result.LOST)).isEmpty();
@@ -229,6 +230,7 @@ class RepairExhaustiveTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
+  @Tag("slow")
   void severalFaultsNeverYieldWrongOrMissingState(boolean hasCopies) throws IOException {
     List<Result> results = new ArrayList<>();
     for (int seed = 0; seed < Integer.getInteger("repair.seeds", 30); seed++) {
@@ -261,6 +263,7 @@ class RepairExhaustiveTest {
 
   @ParameterizedTest
   @ValueSource(ints = {8192, 32_768})
+  @Tag("slow")
   void aCrashAtAnyStepOfARepairLosesNothing(int segmentBytes) throws IOException {
     RecordedLog log = compacted(segmentBytes);
     log.append(1, 2, 300, true);

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("slow")
 class CertificatesTest {
   private static final Map<Algorithm, X509Bundle> SHARED = new EnumMap<>(Algorithm.class);
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("e2e")
 @Timeout(300)
 @ExtendWith(SharedCluster.class)
+@Tag("smoke")
 class JetcdTest {
   private static final long PATIENCE_SECONDS = 60;
 

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The store's state machine under faults, against the model of revisions. */
@@ -16,14 +17,23 @@ class SimulatedStoreTest {
     System.setProperty("org.slf4j.simpleLogger.log.dev.balsa.raft", "off");
   }
 
+  private static SimulationReport search(int seeds) {
+    return Simulation.of(new StoreService())
+        .faults(Faults.swarm())
+        .duration(Duration.ofSeconds(5))
+        .seeds(seeds)
+        .check();
+  }
+
   @Test
+  void keepsItsRevisionsInAFewSeeds() {
+    assertThat(search(5).acknowledged()).isGreaterThan(25);
+  }
+
+  @Test
+  @Tag("slow")
   void keepsItsRevisionsWhateverFails() {
-    SimulationReport report =
-        Simulation.of(new StoreService())
-            .faults(Faults.swarm())
-            .duration(Duration.ofSeconds(5))
-            .seeds(200)
-            .check();
+    SimulationReport report = search(200);
     System.out.println(report);
     assertThat(report.acknowledged()).isGreaterThan(5 * report.seeds());
     assertThat(report.crashes()).isGreaterThan(100);

@@ -27,7 +27,6 @@ import org.junit.jupiter.api.Test;
  * while running members install snapshots. {@code -Dinstall.seeds=N} runs more seeds, and {@code
  * -Dseed=N} repeats one.
  */
-@Tag("slow")
 class SimulatedInstallTest {
   private static final int SEEDS = Integer.getInteger("install.seeds", 24);
   private static final int MIN_OCCURRENCES = 3;
@@ -42,22 +41,33 @@ class SimulatedInstallTest {
   private final Map<String, Integer> coverage = new TreeMap<>();
 
   @Test
+  @Tag("slow")
   void membersMatchTheModelAcrossSnapshotInstalls() {
     Long only = Long.getLong(Simulation.SEED_PROPERTY);
     if (only != null) {
       run(only);
       return;
     }
-    LongStream.iterate(1, seed -> seed + 1)
-        .filter(SimulatedInstallTest::keepsAShortLog)
-        .limit(SEEDS)
-        .forEach(this::run);
+    search(SEEDS);
     System.out.println(coverage);
     assertThat(coverage)
         .containsKeys("install at a running member", "lock acquired after waiting")
         .allSatisfy(
             (situation, count) ->
                 assertThat(count).as(situation).isGreaterThanOrEqualTo(MIN_OCCURRENCES));
+  }
+
+  @Test
+  void membersMatchTheModelInAFewSeeds() {
+    search(2);
+    assertThat(coverage).containsKey("install at a running member");
+  }
+
+  private void search(int seeds) {
+    LongStream.iterate(1, seed -> seed + 1)
+        .filter(SimulatedInstallTest::keepsAShortLog)
+        .limit(seeds)
+        .forEach(this::run);
   }
 
   /** Whether the options that this seed draws make a lag of a few seconds end in an install. */

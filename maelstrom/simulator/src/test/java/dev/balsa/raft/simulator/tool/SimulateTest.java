@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-@Tag("slow")
 class SimulateTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();
@@ -136,6 +135,7 @@ class SimulateTest {
   }
 
   @Test
+  @Tag("slow")
   void seedsSideBySideComeToTheSame() {
     assertThat(simulate("--seeds", "20", "--duration", "3", "--hashes")).isZero();
     String alone = withoutTimes(out.toString());
