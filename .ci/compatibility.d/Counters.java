@@ -85,7 +85,7 @@ interface Counters extends StateMachine<Applied<Long>>, Timed, Versioned {
     return 2;
   }
 
-  final class Sql extends JdbcMachine<Command, Long> implements Counters {
+  class Sql extends JdbcMachine<Command, Long> implements Counters {
     Sql(SqlDatabase database) {
       super(
           database,
@@ -136,7 +136,7 @@ interface Counters extends StateMachine<Applied<Long>>, Timed, Versioned {
     }
   }
 
-  final class Rocks extends RocksMachine<Command, Long> implements Counters {
+  class Rocks extends RocksMachine<Command, Long> implements Counters {
     Rocks() {
       super(COMMANDS, Codec.LONG);
     }
@@ -160,7 +160,7 @@ interface Counters extends StateMachine<Applied<Long>>, Timed, Versioned {
 
   record State(Map<String, Long> values) {}
 
-  final class Memory extends TypedStateMachine<Command, Long, State> implements Counters {
+  class Memory extends TypedStateMachine<Command, Long, State> implements Counters {
     private Map<String, Long> values = new TreeMap<>();
 
     Memory() {

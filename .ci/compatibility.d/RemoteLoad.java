@@ -33,8 +33,15 @@ public final class RemoteLoad {
     }
   }
 
-  /** "start" begins the load. Any other request ends it, and returns each shard's count. */
+  /**
+   * "add SHARD COUNTER" sends one command, and "start" begins the load. Any other request ends the
+   * load, and returns each shard's count.
+   */
   private Object answer(String[] words) {
+    if (words[0].equals("add")) {
+      Counters.Command add = new Counters.Add(words[2], 1);
+      return client.propose(Long.parseLong(words[1]), add).join().result();
+    }
     isStopping = !words[0].equals("start");
     if (isStopping) {
       return running.stream().map(CompletableFuture::join).toList();

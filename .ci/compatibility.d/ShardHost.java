@@ -18,40 +18,53 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
 /**
  * A host of a sharded service. It is compiled against a baseline, and run on that and on the
  * working tree. Arguments: {@code REMOTE_ADDRESS PRESET serve DIR ID MEMBER...}.
  */
-public final class ShardHost {
-  private final RaftHost host;
-  private final Shards<Counters.Command, Long, Counters> shards;
+public class ShardHost {
+  final RaftHost host;
+  final Shards<Counters.Command, Long, Counters> shards;
 
-  private ShardHost(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
+  ShardHost(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
     this.host = host;
     this.shards = shards;
   }
 
   public static void main(String[] arguments) throws Exception {
-    String remote = arguments[0];
+    RaftHostBuilder builder = RaftHost.builder();
+    if (Boolean.parseBoolean(arguments[1])) {
+      RaftHostBuilder.class.getMethod("preset").invoke(builder); // 1a2188a8 has none
+    }
+    serve(configure(builder, arguments), arguments[0], Counters::of, ShardHost::new);
+  }
+
+  static RaftHostBuilder configure(RaftHostBuilder builder, String[] arguments) throws Exception {
     Path directory = Path.of(arguments[3]);
     long self = Long.parseLong(arguments[4]);
     Members members = Members.of(Arrays.copyOfRange(arguments, 5, arguments.length));
-    RaftHostBuilder builder = RaftHost.builder();
-    if (Boolean.parseBoolean(arguments[1])) {
-      RaftHostBuilder.class.getMethod("preset").invoke(builder); // the baseline has none
-    }
-    builder
+    return builder
         .self(self)
         .storage(Wal.in(WalConfig.of(directory.resolve("log")).withSegmentBytes(1 << 20)))
         .machineDirectory(directory.resolve("machines"))
         .transport(NettyTransport.builder().bind(members.addresses().get(self)).build())
         .bootstrap(members)
         .options(options -> options.balanceLeaders(false).repair(true).trailingEntries(2));
+  }
+
+  static void serve(
+      RaftHostBuilder builder,
+      String remote,
+      LongFunction<Counters> machines,
+      BiFunction<RaftHost, Shards<Counters.Command, Long, Counters>, ShardHost> program)
+      throws Exception {
     try (RaftHost host = builder.start()) {
       Shards<Counters.Command, Long, Counters> shards =
-          Shards.on(host, Counters.COMMANDS, Counters::of)
+          Shards.on(host, Counters.COMMANDS, machines)
               .supportedVersion(2)
               .clientAddress(remote)
               .start();
@@ -59,12 +72,12 @@ public final class ShardHost {
           RemoteServer.of(RemoteLoad.PROTOCOL, host, shards, Counters::value)
               .bind(remote)
               .start()) {
-        Requests.serve(new ShardHost(host, shards)::answer);
+        Requests.serve(program.apply(host, shards)::answer);
       }
     }
   }
 
-  private Object answer(String[] words) {
+  Object answer(String[] words) {
     long[] numbers = Arrays.stream(words).skip(1).mapToLong(Long::parseLong).toArray();
     return switch (words[0]) {
       case "groups" -> host.storedGroups().stream().sorted().toList();
@@ -136,7 +149,7 @@ public final class ShardHost {
     };
   }
 
-  private static Membership current(RaftNode<?> node) {
+  static Membership current(RaftNode<?> node) {
     node.read(() -> true).join();
     return node.status().membership();
   }
@@ -145,7 +158,7 @@ public final class ShardHost {
     return applied.join().value();
   }
 
-  private static String ok(CompletableFuture<?> future) {
+  static String ok(CompletableFuture<?> future) {
     future.join();
     return "ok";
   }

@@ -21,6 +21,7 @@ enum Build {
   RELEASE_8B1A292("8b1a292", 0),
   RELEASE_C2F0D16D("c2f0d16", 1),
   RELEASE_1A2188A8("1a2188a", 2),
+  RELEASE_D34FCF15("d34fcf1", 3),
   CURRENT("", RaftHost.supportedFeatureLevel());
 
   /** For {@code @MethodSource}. */
@@ -33,6 +34,10 @@ enum Build {
   /** For {@code @MethodSource}: the releases with shards and the integrations. */
   static final String RELEASES_SINCE_LEVEL_2 =
       "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel2";
+
+  /** For {@code @MethodSource}: the releases with the preset, skips, recovery and backups. */
+  static final String RELEASES_SINCE_LEVEL_3 =
+      "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel3";
 
   private final String directory;
   private final int featureLevel;
@@ -52,6 +57,10 @@ enum Build {
 
   static Stream<Build> releasesSinceLevel2() {
     return releases().filter(release -> release.featureLevel >= 2);
+  }
+
+  static Stream<Build> releasesSinceLevel3() {
+    return releases().filter(release -> release.featureLevel >= 3);
   }
 
   /** The highest level that this build supports, which a cluster that it founds reaches. */

@@ -96,6 +96,26 @@ class LogCompatibilityIT {
   }
 
   @ParameterizedTest
+  @MethodSource(Build.RELEASES_SINCE_LEVEL_3)
+  void eachBuildReadsTheOthersSkipsAndWithdrawnGroups(Build release, @TempDir Path directory) {
+    String log = directory.toString();
+    run(release, "write", log);
+    run(release, Level3DirectoryProgram.class, log, "10");
+    assertThat(run(Build.CURRENT, Level3DirectoryProgram.class, log, "20"))
+        .as("after an upgrade")
+        .containsExactly(
+            "group 10 skips -7/8/9, decided false",
+            "group 11 skips 4/5/6, decided true",
+            "finding 10: withdrawn [12], superseded [13], outdated true, restoring true");
+    assertThat(run(release, Level3DirectoryProgram.class, log, "30"))
+        .as("after a rollback")
+        .containsExactly(
+            "group 20 skips -7/8/9, decided false",
+            "group 21 skips 4/5/6, decided true",
+            "finding 20: withdrawn [22], superseded [23], outdated true, restoring true");
+  }
+
+  @ParameterizedTest
   @MethodSource(Build.RELEASES_SINCE_LEVEL_1)
   void everyTombstoneSurvivesARollbackFromGrownSegments(Build release, @TempDir Path directory)
       throws IOException {

@@ -42,7 +42,7 @@ class ServiceUpgradeIT {
     members.forEach(ServiceMember::kill);
   }
 
-  /** {@link ShardUpgradeIT} covers the later releases. */
+  /** {@link ShardUpgradeIT} and {@link Level3UpgradeIT} cover the later releases. */
   @ParameterizedTest
   @EnumSource(names = "RELEASE_C2F0D16D")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {

@@ -34,6 +34,7 @@ final class ShardService implements AutoCloseable {
 
   final List<ServiceMember> hosts;
   private final ServiceMember client;
+  private final Build release;
   private final Path classes;
   private final List<String> remoteAddresses = new ArrayList<>();
   private final Map<Build, String> classPaths = new HashMap<>();
@@ -46,6 +47,7 @@ final class ShardService implements AutoCloseable {
   private int writes;
 
   ShardService(Path home, Build release, int size) throws IOException {
+    this.release = release;
     hosts = ServiceMember.cluster(home, size);
     client = ServiceMember.cluster(Files.createDirectory(home.resolve("client")), 1).get(0);
     for (int i = 0; i < size; i++) {
@@ -70,8 +72,10 @@ final class ShardService implements AutoCloseable {
     List<String> arguments =
         new ArrayList<>(
             List.of("-proc:none", "-cp", classPaths.get(build), "-d", directory.toString()));
-    try (Stream<Path> sources = Files.list(Project.root().resolve(".ci/compatibility.d"))) {
-      sources.map(Path::toString).forEach(arguments::add);
+    // The subdirectory needs the API of feature level 3.
+    int depth = release.featureLevel() >= 3 ? 2 : 1;
+    try (Stream<Path> files = Files.walk(Project.root().resolve(".ci/compatibility.d"), depth)) {
+      files.filter(Files::isRegularFile).map(Path::toString).forEach(arguments::add);
     }
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     int status =
@@ -91,8 +95,14 @@ final class ShardService implements AutoCloseable {
   }
 
   void start(ServiceMember host, Build build, boolean hasPreset) throws IOException {
-    Stream<String> first = Stream.of(remoteAddresses.get(host.id() - 1), "" + hasPreset);
-    host.start(build, usual -> command(build, "ShardHost", Stream.concat(first, Stream.of(usual))));
+    start(host, build, "ShardHost", "" + hasPreset);
+  }
+
+  /** Starts a host's program, whose own arguments follow the remote address. */
+  void start(ServiceMember host, Build build, String main, String... arguments) throws IOException {
+    Stream<String> first =
+        Stream.concat(Stream.of(remoteAddresses.get(host.id() - 1)), Stream.of(arguments));
+    host.start(build, usual -> command(build, main, Stream.concat(first, Stream.of(usual))));
   }
 
   void startClient(Build build) throws IOException {
@@ -109,10 +119,15 @@ final class ShardService implements AutoCloseable {
     for (long group : GROUPS) {
       hosts.forEach(host -> host.call("leases " + group));
       await(first, "leases " + group, "true");
-      settings.put(group, first.call("settings " + group));
-      assertThat(settings.get(group)).endsWith("version 2");
+      recordSettings(first, group);
     }
     SHARDS.forEach(shard -> sessions.put(shard, first.call("open " + shard)));
+  }
+
+  /** Records the founding, leases and version that {@link #verify} expects of a group. */
+  void recordSettings(ServiceMember host, long group) {
+    settings.put(group, host.call("settings " + group));
+    assertThat(settings.get(group)).endsWith("version 2");
   }
 
   static void order(ServiceMember host, String request) {
@@ -140,11 +155,8 @@ final class ShardService implements AutoCloseable {
     answers.put(request, "" + expected);
   }
 
-  /**
-   * Repeats the first and last writes, which must not apply again, and checks each group's settings
-   * and level.
-   */
-  void verify(ServiceMember host, int level) {
+  /** Repeats the first and last writes, which must not apply again. */
+  void repeatWrites(ServiceMember host) {
     List<String> requests = List.copyOf(answers.keySet());
     int round = 2 * SHARDS.size();
     for (int start : new int[] {0, requests.size() - round}) {
@@ -152,12 +164,22 @@ final class ShardService implements AutoCloseable {
         assertThat(host.call(request)).as("%s: %s", host, request).isEqualTo(answers.get(request));
       }
     }
+  }
+
+  /** Repeats writes, and checks each group's settings and level. */
+  void verify(ServiceMember host, int level) {
+    repeatWrites(host);
     for (long group : GROUPS) {
       assertThat(host.call("settings " + group))
           .as("%s, group %s", host, group)
           .isEqualTo(settings.get(group));
       assertThat(host.call("level " + group)).as("%s, group %s", host, group).isEqualTo("" + level);
     }
+  }
+
+  /** The result of one command from the remote client, or its exception. */
+  String addRemotely(long shard, String counter) {
+    return client.call("add " + shard + " " + counter);
   }
 
   void startLoad() {
@@ -178,6 +200,41 @@ final class ShardService implements AutoCloseable {
 
   static List<String> states(ServiceMember host) {
     return SHARDS.stream().map(shard -> host.call("state " + shard)).toList();
+  }
+
+  /** Stops a host, and compacts the others' logs so that it will need their snapshots. */
+  void stopAndCompact(ServiceMember host) throws IOException, InterruptedException {
+    host.stop();
+    for (int i = 0; i < 3; i++) {
+      write(running().get(0));
+    }
+    for (long group : GROUPS) {
+      // A leader keeps the entries of a follower that has answered within an election timeout.
+      running().forEach(other -> await(other, "hears " + group + " " + host.id(), "false"));
+      running().forEach(other -> order(other, "snapshot " + group));
+    }
+  }
+
+  static void assertInstalledEveryShard(ServiceMember host) {
+    assertThat(Long.parseLong(host.call("installed")))
+        .as("snapshots and checkpoints that %s installed", host)
+        .isGreaterThanOrEqualTo(SHARDS.size());
+  }
+
+  void moveLeadersTo(ServiceMember target) {
+    for (long group : GROUPS) {
+      Await.that(
+          target + " as the leader of group " + group,
+          Cluster.SERVES,
+          () -> {
+            int leader = Integer.parseInt(target.call("leader " + group));
+            if (leader != 0 && leader != target.id()) {
+              hosts.get(leader - 1).attempt("transfer " + group + " " + target.id());
+            }
+            return leader == target.id();
+          });
+    }
+    write(target);
   }
 
   List<ServiceMember> running() {

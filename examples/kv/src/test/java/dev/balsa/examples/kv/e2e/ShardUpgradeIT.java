@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Upgrades three hosts with shards one by one, rolls them back, upgrades them again and raises the
@@ -32,8 +32,9 @@ class ShardUpgradeIT {
     }
   }
 
+  /** {@link Level3UpgradeIT} covers the later releases. */
   @ParameterizedTest
-  @MethodSource(Build.RELEASES_SINCE_LEVEL_2)
+  @EnumSource(names = "RELEASE_1A2188A8")
   void upgradeRollbackAndRaiseApplyEachCommandOnce(Build release) throws Exception {
     service = new ShardService(home, release, 3);
     ServiceMember first = service.hosts.get(0);
@@ -50,7 +51,7 @@ class ShardUpgradeIT {
 
     // Both other hosts run the release, so the checkpoints come from it.
     catchUpBySnapshot(first, Build.CURRENT, level);
-    moveLeadersTo(first);
+    service.moveLeadersTo(first);
     // A SQLite shard moves from the release to the current build, and a RocksDB shard back.
     createAndMove(5, third, first, level);
     createAndMove(7, first, third, level);
@@ -65,7 +66,7 @@ class ShardUpgradeIT {
     createAndMove(6, first, second, level);
     String catalog = first.call("list");
     catchUpBySnapshot(first, release, level);
-    moveLeadersTo(first);
+    service.moveLeadersTo(first);
     second.kill();
     start(second, release, level);
     third.stop();
@@ -79,7 +80,7 @@ class ShardUpgradeIT {
       host.stop();
       start(host, Build.CURRENT, level);
     }
-    moveLeadersTo(first);
+    service.moveLeadersTo(first);
     order(first, "raise-level");
     int newest = Build.CURRENT.featureLevel();
     GROUPS.forEach(group -> await(first, "level " + group, "" + newest));
@@ -117,34 +118,8 @@ class ShardUpgradeIT {
 
   /** Keeps a host down until the others have compacted their logs, then starts this build. */
   private void catchUpBySnapshot(ServiceMember host, Build build, int level) throws Exception {
-    host.stop();
-    for (int i = 0; i < 3; i++) {
-      service.write(service.running().get(0));
-    }
-    for (long group : GROUPS) {
-      // A leader keeps the entries of a follower that has answered within an election timeout.
-      service.running().forEach(other -> await(other, "hears " + group + " " + host.id(), "false"));
-      service.running().forEach(other -> order(other, "snapshot " + group));
-    }
+    service.stopAndCompact(host);
     start(host, build, level);
-    assertThat(Long.parseLong(host.call("installed")))
-        .as("snapshots and checkpoints that %s installed", host)
-        .isGreaterThanOrEqualTo(ShardService.SHARDS.size());
-  }
-
-  private void moveLeadersTo(ServiceMember target) {
-    for (long group : GROUPS) {
-      Await.that(
-          target + " as the leader of group " + group,
-          Cluster.SERVES,
-          () -> {
-            int leader = Integer.parseInt(target.call("leader " + group));
-            if (leader != 0 && leader != target.id()) {
-              service.hosts.get(leader - 1).attempt("transfer " + group + " " + target.id());
-            }
-            return leader == target.id();
-          });
-    }
-    service.write(target);
+    ShardService.assertInstalledEveryShard(host);
   }
 }
