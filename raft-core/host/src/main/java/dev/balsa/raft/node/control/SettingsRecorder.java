@@ -20,6 +20,7 @@ import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.quorum.Quorum;
+import dev.balsa.raft.spi.ExponentialBackoff;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -95,7 +96,7 @@ public final class SettingsRecorder implements GroupPart {
 
   private @Nullable Poll<byte[]> poll;
   private long dueAt;
-  private int pauseTimeouts = 1;
+  private long pauses;
   private boolean areShapesTooLarge;
 
   /** The last committed configuration that allows polls, and the application version. */
@@ -137,7 +138,7 @@ public final class SettingsRecorder implements GroupPart {
 
   private void pollSoon() {
     dueAt = 0;
-    pauseTimeouts = 1;
+    pauses = 0;
   }
 
   // ---------------------------------------------------------------- the first commands
@@ -274,8 +275,8 @@ public final class SettingsRecorder implements GroupPart {
     }
     stop();
     holdEndsAt = mayDecide ? 0 : holdEndsAt;
-    dueAt = group.ticks() + (long) pauseTimeouts * context.options.electionTicks();
-    pauseTimeouts = Math.min(2 * pauseTimeouts, MAX_PAUSE_TIMEOUTS);
+    long timeouts = ExponentialBackoff.delay(1, MAX_PAUSE_TIMEOUTS, pauses++);
+    dueAt = group.ticks() + timeouts * context.options.electionTicks();
   }
 
   private boolean append(byte[] entry) {
