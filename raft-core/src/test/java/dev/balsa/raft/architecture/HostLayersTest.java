@@ -25,7 +25,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** The layers of the host, as docs/ARCHITECTURE.md lists them. */
-@AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "dev.balsa.raft",
+    importOptions = {ImportOption.DoNotIncludeTests.class, ImportOption.DoNotIncludeJars.class})
 @ArchTag("slow")
 class HostLayersTest {
   private static final String NODE = "dev.balsa.raft.node";

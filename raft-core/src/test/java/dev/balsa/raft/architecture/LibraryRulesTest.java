@@ -20,7 +20,9 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /** The rules for the whole jar. The algorithm's own are in its {@code ArchitectureTest}. */
-@AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "dev.balsa.raft",
+    importOptions = {ImportOption.DoNotIncludeTests.class, ImportOption.DoNotIncludeJars.class})
 @ArchTag("slow")
 class LibraryRulesTest {
   private static final String ROOT = "dev.balsa.raft";
