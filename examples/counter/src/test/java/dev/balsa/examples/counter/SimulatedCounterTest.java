@@ -22,9 +22,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The counter under faults; {@code docs/simulation.md} quotes this code. */
-@Tag("slow")
 class SimulatedCounterTest {
   @Test
+  @Tag("slow")
   void countsRightWhateverFails() {
     SimulationReport report =
         Simulation.of(new CounterService())
@@ -37,6 +37,13 @@ class SimulatedCounterTest {
     System.out.println(report);
     assertThat(report.acknowledged()).isGreaterThan(5 * report.seeds());
     assertThat(report.crashes()).isGreaterThan(100);
+  }
+
+  @Test
+  void countsRightInAFewSeeds() {
+    Simulation<?> simulation =
+        Simulation.of(new CounterService()).faults(Faults.swarm()).duration(Duration.ofSeconds(5));
+    assertThat(simulation.seeds(5).check().acknowledged()).isGreaterThan(25);
   }
 
   /** A counter that overflows: the same on every member, and wrong. */
@@ -82,6 +89,7 @@ class SimulatedCounterTest {
   }
 
   @Test
+  @Tag("slow")
   void aCounterThatOverflowsIsFoundByItsModelAlone() {
     SimulationFailure failure =
         catchThrowableOfType(

@@ -380,6 +380,16 @@ public abstract class MachineContract<
     simulate(Profile.named("durable").faults(), Duration.ofSeconds(20));
   }
 
+  @Test
+  void isLinearizableInAFewShortSeeds() {
+    Simulation<?> simulation =
+        Simulation.of(new VisitService())
+            .members(3)
+            .faults(Faults.swarm())
+            .duration(Duration.ofSeconds(5));
+    assertThat(simulation.seeds(2).check().acknowledged()).isPositive();
+  }
+
   /**
    * Runs seeds until each situation has occurred, because a change to the simulator changes what a
    * seed draws. Run more with -Dseeds=N.

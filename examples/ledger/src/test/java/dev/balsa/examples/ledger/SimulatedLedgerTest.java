@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.rocksdb.RocksDBException;
 
 /** The ledger passes the simulator, and fails it with any of four bugs. */
-@Tag("slow")
 class SimulatedLedgerTest {
   private static final int SEEDS = 5;
 
@@ -58,6 +57,13 @@ class SimulatedLedgerTest {
   }
 
   @Test
+  void theLedgerIsCorrectInAFewShortSeeds() {
+    Simulation<?> simulation = swarm(new LedgerService()).duration(Duration.ofSeconds(5)).seeds(2);
+    assertThat(simulation.check().acknowledged()).isPositive();
+  }
+
+  @Test
+  @Tag("slow")
   void theLedgerIsCorrectUnderFaults() {
     SimulationReport report = swarm(new LedgerService()).check();
     System.out.println(report);
@@ -67,6 +73,7 @@ class SimulatedLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void theLedgerIsCorrectUnderLeadershipTransfers() {
     SimulationReport report = transfers(new LedgerService()).check();
     System.out.println(report);
@@ -75,6 +82,7 @@ class SimulatedLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void findsMissingDeduplication() {
     LedgerService buggy =
         new LedgerService() {
@@ -92,6 +100,7 @@ class SimulatedLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void findsSessionsMissingFromTheSnapshot() {
     class LosesSessions extends LedgerService.SimulatedAccounts {
       @Override
@@ -118,6 +127,7 @@ class SimulatedLedgerTest {
   }
 
   @Test
+  @Tag("slow")
   void findsAnIndexThatIsNotStoredWithTheState() {
     class WritesTwice extends LedgerService.SimulatedAccounts {
       private long stored;
@@ -148,6 +158,7 @@ class SimulatedLedgerTest {
 
   /** The job still stops when it sees that its term is over. Only the fence is missing. */
   @Test
+  @Tag("slow")
   void findsALeaderJobWithoutFencing() {
     LedgerService buggy =
         new LedgerService() {
