@@ -382,6 +382,40 @@ class ReadyContractTest {
     assertThat(persist.mustSync()).isTrue();
   }
 
+  @Test
+  void aHardStateThatSurvivesWithoutItsEntriesCommitsNoReplacedEntry() {
+    TestNode node = follower(1, 1).holdWrites(true);
+    node.receive(node.peer(2).appends(2, id(1, 1), 2, 2));
+    HardState stored = persistWithEntries(node).hardState();
+    assertThat(stored).isEqualTo(new HardState(2, 0, 1));
+    node.crash(0);
+    node.disk().write(new Persist(null, List.of(), stored, null, true));
+    assertThat(node.restart().commands()).containsExactly("1/1");
+  }
+
+  @Test
+  void theStoredCommitIndexCatchesUpWithTheNextWriteAndCausesNone() {
+    TestNode node = follower();
+    node.receive(node.peer(2).appends(1, EntryId.ZERO, 2, 1, 1));
+    assertThat(node.readies()).filteredOn(ready -> !ready.persist().isEmpty()).hasSize(1);
+    assertThat(node.disk().hardState().commit()).isZero();
+    node.receive(node.peer(2).appends(1, id(1, 2), 3, 1));
+    assertThat(node.disk().hardState().commit()).isEqualTo(2);
+    node.snapshot(0);
+    assertThat(node.disk().hardState().commit()).isEqualTo(3);
+  }
+
+  @Test
+  void theStoredCommitIndexDoesNotCoverASnapshotThatIsNotInstalledYet() {
+    TestNode node = follower(1, 1);
+    SnapshotMetadata snapshot = new SnapshotMetadata(id(2, 5), node.status().membership());
+    node.receive(node.peer(2).offers(2, snapshot));
+    node.completeSnapshotFetch(new TestNode.SnapshotFile(snapshot, List.of()));
+    assertThat(node.disk().hardState().commit()).isZero();
+    node.crash(0);
+    assertThat(node.restart().commit()).isEqualTo(5);
+  }
+
   private static Persist persistWithEntries(TestNode node) {
     return node.readies().stream()
         .map(Ready::persist)

@@ -79,10 +79,10 @@ public final class Foundings {
   }
 
   /**
-   * To be called at startup. A crash can keep entries and lose the commit index that was written
-   * with them, and a log with commands must not pass for one that may be given up. The leader that
-   * appended the founding appended nothing more until that had committed, and no leader appends a
-   * configuration before the previous one has.
+   * To be called at startup. The stored commit index lags behind the entries, and a log with
+   * commands must not pass for one that may be given up. Until the founding has committed, a leader
+   * appends nothing after it but the first entry of its term, and no leader appends a configuration
+   * before the previous one has committed.
    */
   void recoverCommit() {
     if (isRefounding()) {
@@ -95,9 +95,28 @@ public final class Foundings {
     long index = own().index();
     EntryId entry = raft.changes().membershipAt(index).id();
     if (entry.index() == index
-        && (log.holds(entry.plus(1)) || raft.membership().id().index() > index)) {
+        && (log.holds(entry.plus(1))
+            || raft.membership().id().index() > index
+            || (allLeadersWait(index) && repeatsTermFrom(index)))) {
       log.maybeCommit(index);
     }
+  }
+
+  /** At feature level 0 a leader may run commit 8b1a292, which appends commands at once. */
+  private boolean allLeadersWait(long index) {
+    Membership introduction = raft.changes().membershipAt(index);
+    return introduction.featureLevel() > 0 || introduction.isLevelPending();
+  }
+
+  /** Whether two entries at or after this index have the same term. */
+  private boolean repeatsTermFrom(long index) {
+    RaftLog log = raft.log();
+    for (long at = index; at < log.lastIndex(); at++) {
+      if (log.termOf(at) == log.termOf(at + 1)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   boolean isFounded() {

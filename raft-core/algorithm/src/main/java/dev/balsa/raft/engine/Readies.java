@@ -185,7 +185,10 @@ public final class Readies {
     if (!writes) {
       return Persist.NOTHING;
     }
-    HardState current = raft.hardState();
+    // A crash can keep the hard state of a write and lose its entries. A commit index above the
+    // durable index would then cover the uncommitted entries that they were to replace.
+    long commit = Math.min(raft.log().commitIndex(), raft.log().durableIndex());
+    HardState current = new HardState(raft.term(), raft.votedFor(), commit);
     HardState hardState = current.equals(handedOut) ? null : current;
     handedOut = current;
     // A reset replaces the log that was to be compacted, by a newer snapshot than that one.

@@ -20,6 +20,7 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.state.StateSink;
 import dev.balsa.raft.tracker.Departed;
+import dev.balsa.raft.tracker.ForwardWindow;
 import dev.balsa.raft.tracker.Progress;
 import dev.balsa.raft.tracker.ProgressState;
 import dev.balsa.raft.tracker.ProgressTracker;
@@ -117,20 +118,20 @@ final class Replicator {
             raft.log().lastIndex() + 1,
             raft.now(),
             raft.settings().newWindow());
-    RequestId lastRequest = departed.lastRequestOf(member.memberId());
-    if (lastRequest != null) {
+    ForwardWindow forwards = departed.forwardsOf(member.memberId());
+    if (forwards != null) {
       // A copy of what it forwarded before it left may still be on its way: to take it for new
       // would apply it twice.
-      peer.onReturn(lastRequest);
+      peer.onReturn(forwards);
     }
     return peer;
   }
 
-  /** Whether a forwarded proposal comes after all others of its sender, in or out by now. */
+  /** Whether a forwarded proposal is certain to be new; its sender may have left by now. */
   boolean isNewRequest(MemberId from, RequestId request) {
     return raft.membership().contains(from.id())
-        ? tracker.find(from.id()).maybeAdvanceRequest(request)
-        : departed.maybeAdvanceRequest(from, request);
+        ? tracker.find(from.id()).forwards().maybeAdd(request)
+        : departed.maybeAddForward(from, request);
   }
 
   /** More is committed: perhaps that somebody has left. */

@@ -255,8 +255,8 @@ public final class Requests {
       result = ProposeResult.refused(raft.refusal(Refusal.Reason.LEADER_CHANGED));
     } else if (raft.role() instanceof Leader leading
         && !leading.isNewRequest(message.route().from(), message.first())) {
-      // A copy. The first one may have been appended: to append this one would apply the command
-      // twice, and to refuse it, for its sender may have left meanwhile, would deny the first.
+      // A copy, or too old to rule that out. The first one may have been appended: to append this
+      // one would apply the command twice, and to refuse it would deny the first.
       return;
     } else if (raft.role() instanceof Leader && !raft.membership().contains(message.from())) {
       // Definite, so only a leader may say it, who knows whether this is a copy.

@@ -7,8 +7,10 @@ import java.util.List;
  * What one {@link Ready} asks the log engine to write, in this order: reset to an installed
  * snapshot, the end of the log that entries take the place of, hard state, entries, compaction.
  *
- * <p>An end of the log that is to go must never be found with the hard state of after that: its
- * commit index may lie in what takes its place, and would commit what nobody else has.
+ * <p>A crash may keep the hard state and lose the rest: its commit index covers only entries that
+ * {@code RawNode.onPersisted} has confirmed and that no pending write replaces. That index causes
+ * no write of its own and catches up with the next one, so it can be below the snapshot's index and
+ * the applied index. A crash must not keep entries and lose a new term.
  *
  * @param reset an installed snapshot, already durable as a file: the log drops everything and
  *     restarts after it, by one record. Null if none

@@ -21,11 +21,11 @@ public final class Departed {
    * One that left.
    *
    * @param incarnation the data directory under which it left, 0 if nobody saw which
-   * @param lastRequest the latest proposal that it has forwarded
+   * @param forwards the proposals that it has forwarded; never changed, for copies share it
    * @param until when it is no longer sent to; {@link Long#MAX_VALUE} while its removal is not
    *     committed, 0 once it is over
    */
-  private record Left(long id, long incarnation, RequestId lastRequest, long until) {
+  private record Left(long id, long incarnation, ForwardWindow forwards, long until) {
     boolean isSentTo() {
       return until != 0;
     }
@@ -52,7 +52,7 @@ public final class Departed {
     for (Left one : left) {
       sink.put(one.id);
       sink.put(one.incarnation);
-      sink.put(one.lastRequest);
+      one.forwards.encodeState(sink);
       sink.put(one.isSentTo());
       sink.put(one.until == Long.MAX_VALUE);
       if (one.isSentTo() && one.until != Long.MAX_VALUE) {
@@ -70,7 +70,7 @@ public final class Departed {
     long incarnation = named == 0 ? peer.observedIncarnation() : named;
     List<Left> all = new ArrayList<>(left);
     all.removeIf(one -> one.id == peer.id());
-    all.add(new Left(peer.id(), incarnation, peer.lastRequest(), Long.MAX_VALUE));
+    all.add(new Left(peer.id(), incarnation, peer.forwards().copy(), Long.MAX_VALUE));
     all.sort(Comparator.comparingLong(Left::id));
     left = List.copyOf(all);
   }
@@ -102,26 +102,27 @@ public final class Departed {
   }
 
   /**
-   * One that is no member forwards a proposal; returns whether it comes after all earlier ones. Who
-   * never left has had none appended.
+   * One that is no member forwards a proposal; returns whether it is certain to be new. Who never
+   * left has had none appended.
    */
-  public boolean maybeAdvanceRequest(MemberId from, RequestId request) {
+  public boolean maybeAddForward(MemberId from, RequestId request) {
     Left found = find(from.id());
     if (found == null) {
       return true;
     }
-    if (!found.isOf(from) || !request.isAfter(found.lastRequest)) {
+    ForwardWindow forwards = found.forwards.copy();
+    if (!found.isOf(from) || !forwards.maybeAdd(request)) {
       return false;
     }
-    Left asked = new Left(found.id, found.incarnation, request, found.until);
+    Left asked = new Left(found.id, found.incarnation, forwards, found.until);
     left = left.stream().map(one -> one == found ? asked : one).toList();
     return true;
   }
 
-  /** The latest proposal that this data directory has forwarded; null if it did not leave. */
-  public RequestId lastRequestOf(MemberId member) {
+  /** The proposals that this data directory has forwarded; null if it did not leave. */
+  public ForwardWindow forwardsOf(MemberId member) {
     Left found = find(member.id());
-    return found == null || !found.isOf(member) ? null : found.lastRequest;
+    return found == null || !found.isOf(member) ? null : found.forwards;
   }
 
   /** The configuration that leaves them out is committed: they are sent to until {@code tick}. */
@@ -132,7 +133,7 @@ public final class Departed {
   }
 
   private static Left until(Left one, long tick) {
-    return new Left(one.id, one.incarnation, one.lastRequest, tick);
+    return new Left(one.id, one.incarnation, one.forwards, tick);
   }
 
   private void endIf(Predicate<Left> isOver) {

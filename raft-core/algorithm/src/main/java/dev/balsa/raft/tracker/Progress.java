@@ -2,7 +2,6 @@
 package dev.balsa.raft.tracker;
 
 import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.state.StateSink;
 
@@ -14,8 +13,6 @@ import dev.balsa.raft.state.StateSink;
  * acknowledgement that the log still connects to, or to PROBE by a report of failure.
  */
 public final class Progress {
-  private static final RequestId NO_REQUEST = new RequestId(0, 0);
-
   private final Inflights inflights;
   private Route route;
   private ProgressState state = ProgressState.PROBE;
@@ -59,8 +56,7 @@ public final class Progress {
   /** The incarnation seen in its messages, 0 before the first. */
   private long observedIncarnation;
 
-  /** The latest proposal that it has forwarded. */
-  private RequestId lastRequest = NO_REQUEST;
+  private ForwardWindow forwards = new ForwardWindow();
 
   /** A peer of which nothing is known but that it exists. */
   public Progress(Route route, long next, long now, Inflights inflights) {
@@ -88,7 +84,7 @@ public final class Progress {
     this.lastContact = other.lastContact;
     this.ackedRound = other.ackedRound;
     this.observedIncarnation = other.observedIncarnation;
-    this.lastRequest = other.lastRequest;
+    this.forwards = other.forwards.copy();
   }
 
   /** A view of its own of the same peer. */
@@ -121,7 +117,7 @@ public final class Progress {
     sink.putAge(now, lastContact, electionTicks);
     sink.put(ackedRound);
     sink.put(observedIncarnation);
-    sink.put(lastRequest);
+    forwards.encodeState(sink);
   }
 
   public long id() {
@@ -191,23 +187,14 @@ public final class Progress {
     observedIncarnation = incarnation;
   }
 
-  /** The latest proposal that the peer has forwarded. */
-  RequestId lastRequest() {
-    return lastRequest;
+  /** The proposals that the peer has forwarded. */
+  public ForwardWindow forwards() {
+    return forwards;
   }
 
-  /** The peer is back, and goes on counting its proposals from where it was. */
-  public void onReturn(RequestId lastRequest) {
-    this.lastRequest = lastRequest;
-  }
-
-  /** The peer forwards a proposal; returns whether it comes after all earlier ones. */
-  public boolean maybeAdvanceRequest(RequestId request) {
-    boolean isNew = request.isAfter(lastRequest);
-    if (isNew) {
-      lastRequest = request;
-    }
-    return isNew;
+  /** The peer is back, and had forwarded these proposals before. */
+  public void onReturn(ForwardWindow earlier) {
+    this.forwards = earlier.copy();
   }
 
   /** The peer echoed a ReadIndex round. An older round, arriving late, changes nothing. */

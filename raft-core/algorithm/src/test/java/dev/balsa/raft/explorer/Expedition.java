@@ -29,6 +29,9 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   static final Bounds LEASES =
       Bounds.of(3, 2).withLeases(LeaseModel.PROLOGUE_STEPS + 2).with(Event.HEARTBEAT, 1);
 
+  static final Bounds TWO_FORWARDS =
+      Bounds.of(2, 1).with(Event.PROPOSAL, 2).with(Event.DUPLICATION, 1).withForwarding();
+
   private static final String MIX = "Foundings Never Mix";
 
   /** All of them. */
@@ -174,6 +177,13 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
             Bounds.of(2, 1).with(Event.PROPOSAL, 1).with(Event.DUPLICATION, 1).withForwarding(),
             List.of(),
             "Exactly Once"),
+        new Expedition("forward-overtaken", TWO_FORWARDS, List.of(), "Forward Answered"),
+        new Expedition("forward-late-copy", TWO_FORWARDS, List.of(), "Exactly Once"),
+        new Expedition(
+            "early-commit",
+            Bounds.of(3, 2).with(Event.CRASH, 1).with(Event.HEARTBEAT, 1),
+            committedWithoutTheOldLeader(),
+            "State Machine Safety"),
         new Expedition(
             "corrupt-ack",
             Bounds.of(2, 1).with(Event.PROPOSAL, 1).withCorruptEntries(1),
@@ -504,5 +514,15 @@ public record Expedition(String core, Bounds bounds, List<String> prologue, Stri
   private static List<String> committedWhereAnotherIs() {
     return lines(
         elect(3, 2, 1), hears(1, 3, 1), elect(1, 2, 2), replicate(1, 2, "t2 append after 0/0"));
+  }
+
+  /** Member 1 holds 1/1. Member 3 has committed 2/1, and is about to send it with that news. */
+  private static List<String> committedWithoutTheOldLeader() {
+    return lines(
+        elect(1, 2, 1),
+        hears(3, 1, 1),
+        elect(3, 2, 2),
+        replicate(3, 2, "t2 append after 0/0"),
+        "3 ticks");
   }
 }

@@ -35,6 +35,7 @@ class ExplorerTest {
         Bounds.of(2, 1).withCorruptEntries(1).with(Event.COMPACTION, 1).with(Event.CRASH, 1),
         Bounds.of(2, 2).with(Event.PROPOSAL, 1).with(Event.TRANSFER, 1),
         Bounds.of(2, 1).with(Event.PROPOSAL, 1).with(Event.READ, 1).withForwarding(),
+        Bounds.of(2, 1).with(Event.PROPOSAL, 2).withForwarding(),
         Bounds.of(2, 1).with(Event.PROPOSAL, 2).with(Event.LIMIT, 2).withOneEntryPerAppend(),
         Bounds.of(2, 1).with(Event.TRANSFER, 1).with(Event.HEARTBEAT, 2).withTime());
   }

@@ -2,10 +2,12 @@
 package dev.balsa.raft.explorer;
 
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.testkit.LogImage;
 import dev.balsa.raft.testkit.SafetyViolation;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -71,6 +73,11 @@ final class FullLog {
     if (persist.reset() != null || isOverwritten || isCompacted) {
       corrupt = null;
     }
+  }
+
+  /** Follows a write of which only the hard state has reached the disk. */
+  void write(HardState hardState) {
+    image.write(new Persist(null, List.of(), hardState, null, true));
   }
 
   /** Follows one write. {@code files} has the snapshots that the member holds. */

@@ -37,6 +37,9 @@ enum Input {
   /** Added to the argument of a crash that also keeps the next write, but not its hard state. */
   static final int TORN = 1 << 8;
 
+  /** Added to the argument of a crash that also keeps the next write's hard state, and no more. */
+  static final int HARD_STATE_ONLY = 2 * TORN;
+
   static final int ARGUMENT_BITS = 24;
   private static final Input[] ALL = values();
 

@@ -4,6 +4,7 @@ package dev.balsa.raft.explorer;
 import dev.balsa.raft.RawNode;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
@@ -135,7 +136,9 @@ final class Turn {
     for (Ready ready : before.writes().subList(0, kept)) {
       left.write(ready.persist(), before.files());
     }
-    if (argument >= Input.TORN) {
+    if (argument >= Input.HARD_STATE_ONLY) {
+      left.write(before.writes().get(kept).persist().hardState());
+    } else if (argument >= Input.TORN) {
       Persist torn = before.writes().get(kept).persist();
       left.write(new Persist(torn.reset(), torn.entries(), null, null, true), before.files());
     }
@@ -181,6 +184,9 @@ final class Turn {
       throw new SafetyViolation("No Failure: the member stops: " + e);
     }
     Outcome outcome = turn.outcome();
+    if (message instanceof Propose forwarded) {
+      ForwardChecks.check(bounds, before, forwarded, outcome);
+    }
     if (bounds.hasFoundingIds() && !restarts) {
       FoundingChecks.check(before, message, outcome);
     }

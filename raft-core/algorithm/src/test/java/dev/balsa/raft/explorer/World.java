@@ -143,6 +143,9 @@ final class World {
         if (kept < writes && mayTear(member, member.writes().get(kept).persist())) {
           visitor.accept(at | Input.CRASH.code(kept + Input.TORN));
         }
+        if (kept < writes && mayKeepHardStateOnly(member.writes().get(kept).persist())) {
+          visitor.accept(at | Input.CRASH.code(kept + Input.HARD_STATE_ONLY));
+        }
       }
     }
     if (member.spare().swaps() < bounds.swapsOf(position + 1)) {
@@ -150,7 +153,11 @@ final class World {
     }
   }
 
-  /** Not in later terms, where the log alone may not prove that the founding has committed. */
+  private static boolean mayKeepHardStateOnly(Persist write) {
+    return write.hardState() != null && (write.reset() != null || !write.entries().isEmpty());
+  }
+
+  /** Not in later terms, where an entry could be kept without its term. */
   private boolean mayTear(Member member, Persist write) {
     return bounds.hasFoundingIds()
         && member.facts().term() == 1
@@ -316,13 +323,18 @@ final class World {
                   + Words.of(catalogue.message(argument))
                   + ((action & KEEP) != 0 ? ", a copy" : "");
           case PROPOSE, FORWARD -> " " + (char) ('a' + argument);
-          case CRASH ->
-              (argument >= Input.TORN ? " only the entries of the write after " : " ")
-                  + argument % Input.TORN;
+          case CRASH -> describeTear(argument) + argument % Input.TORN;
           case TRANSFER -> " " + argument;
           case LIMIT -> argument == 0 ? "" : " again";
           default -> "";
         };
     return id + " " + input.verb() + object;
+  }
+
+  private static String describeTear(int argument) {
+    if (argument >= Input.HARD_STATE_ONLY) {
+      return " only the hard state of the write after ";
+    }
+    return argument >= Input.TORN ? " only the entries of the write after " : " ";
   }
 }

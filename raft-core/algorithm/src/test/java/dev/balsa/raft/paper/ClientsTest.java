@@ -66,9 +66,24 @@ class ClientsTest {
     leader.receive(leader.peer(3).forwards(1, 7, "b"));
     assertThat(leader.status().last().index()).as("of another member").isEqualTo(3);
     leader.receive(leader.peer(2).forwards(1, 6, "late"));
-    assertThat(leader.status().last().index()).as("an earlier one, overtaken").isEqualTo(3);
+    assertThat(leader.status().last().index()).as("an earlier one, overtaken").isEqualTo(4);
+    leader.receive(leader.peer(2).forwards(1, 6, "late"));
+    assertThat(leader.status().last().index()).as("its copy").isEqualTo(4);
     leader.receive(leader.peer(2).forwards(1, 8, "next"));
-    assertThat(leader.status().last().index()).isEqualTo(4);
+    assertThat(leader.status().last().index()).isEqualTo(5);
+  }
+
+  @Test
+  @Tag("R-61")
+  void section8_anOvertakenProposalIsAnsweredWithinTheWindowAndDroppedBeyondIt() {
+    TestNode leader = TestNode.member(1, 3).start().becomeLeader();
+    for (long sequence = 257; sequence >= 1; sequence--) {
+      leader.receive(leader.peer(2).forwards(1, sequence, "c" + sequence));
+    }
+    assertThat(leader.takeSent(ProposeResponse.class))
+        .hasSize(256)
+        .allMatch(answer -> answer.result().isAccepted() && answer.first().sequence() > 1);
+    assertThat(leader.status().last().index()).isEqualTo(1 + 256);
   }
 
   /** It leaves and comes back while the copy is on its way, and the leader stays. */

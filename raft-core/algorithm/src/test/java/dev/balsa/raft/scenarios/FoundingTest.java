@@ -131,6 +131,21 @@ class FoundingTest {
     assertThat(commitAfterCrash(entry(1, 1), configuration(1, 2, OURS))).isZero();
   }
 
+  /** A member that gets its whole log in one append stores the commit index 0 with it. */
+  @Test
+  @Tag("R-87")
+  void aLaterLeadersCommandProvesTheFoundingCommittedIfEveryLeaderWaitsForIt() {
+    Membership founded = MembershipCodec.decode(id(1, 1), configuration(1, 1, OURS).data());
+    for (Membership introduction :
+        List.of(founded.withFeatureLevel(1), founded.withLevelPending(true))) {
+      Entry first =
+          Entry.of(id(1, 1), EntryType.CONFIGURATION, MembershipCodec.encode(introduction));
+      Entry noOp = Entry.noOp(id(2, 2));
+      assertThat(commitAfterCrash(first, noOp, entry(2, 3))).isEqualTo(1);
+      assertThat(commitAfterCrash(first, noOp, Entry.noOp(id(3, 3)))).isZero();
+    }
+  }
+
   private static long commitAfterCrash(Entry... log) {
     return founder().entries(log).start().commit();
   }

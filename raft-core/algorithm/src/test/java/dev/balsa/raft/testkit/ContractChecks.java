@@ -55,6 +55,12 @@ public final class ContractChecks {
           () -> "restored " + ready.restore().id() + " below " + node.machineIndex());
       require(ready.committed().isEmpty(), () -> "entries applied along with a snapshot");
     }
+    HardState stored = ready.persist().hardState();
+    if (stored != null) {
+      require(
+          stored.commit() <= node.status().durableIndex(),
+          () -> "stores a commit index above the durable index: " + stored);
+    }
     if (ready.persist().isEmpty()) {
       require(!ready.persist().mustSync(), () -> "nothing to sync");
     }

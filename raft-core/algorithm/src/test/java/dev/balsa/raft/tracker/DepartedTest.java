@@ -107,12 +107,14 @@ class DepartedTest {
   @Test
   void aDirectoryThatComesBackHasAskedBefore() {
     Progress peer = peer(TestNode.memberId(2));
-    peer.maybeAdvanceRequest(new RequestId(3, 7));
+    peer.forwards().maybeAdd(new RequestId(3, 7));
     departed.add(peer);
     departed.onReturn(2);
-    assertThat(departed.lastRequestOf(TestNode.memberId(2))).isEqualTo(new RequestId(3, 7));
-    assertThat(departed.lastRequestOf(new MemberId(2, 2002))).as("another directory").isNull();
-    assertThat(departed.lastRequestOf(TestNode.memberId(3))).as("who never left").isNull();
+    ForwardWindow earlier = departed.forwardsOf(TestNode.memberId(2)).copy();
+    assertThat(earlier.maybeAdd(new RequestId(3, 7))).isFalse();
+    assertThat(earlier.maybeAdd(new RequestId(3, 6))).isTrue();
+    assertThat(departed.forwardsOf(new MemberId(2, 2002))).as("another directory").isNull();
+    assertThat(departed.forwardsOf(TestNode.memberId(3))).as("who never left").isNull();
   }
 
   @Test

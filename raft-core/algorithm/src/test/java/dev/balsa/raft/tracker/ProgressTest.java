@@ -4,7 +4,6 @@ package dev.balsa.raft.tracker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.Route;
-import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.testkit.TestNode;
 import java.util.List;
 import net.jqwik.api.ForAll;
@@ -135,15 +134,6 @@ class ProgressTest {
     peer.onRound(5);
     peer.onRound(3);
     assertThat(peer.ackedRound()).isEqualTo(5);
-  }
-
-  @Test
-  void requestsAreNewOnlyAboveAllEarlierOnes() {
-    assertThat(peer.maybeAdvanceRequest(new RequestId(1, 5))).isTrue();
-    assertThat(peer.maybeAdvanceRequest(new RequestId(1, 5))).isFalse();
-    assertThat(peer.maybeAdvanceRequest(new RequestId(1, 4))).isFalse();
-    assertThat(peer.maybeAdvanceRequest(new RequestId(2, 1))).as("after a restart").isTrue();
-    assertThat(peer.maybeAdvanceRequest(new RequestId(1, 9))).isFalse();
   }
 
   /**

@@ -84,7 +84,11 @@ record ReplicaReport(
         runs.isEmpty()
             ? log.snapshot().id()
             : new EntryId(runs.get(runs.size() - 1).term(), log.lastIndex());
-    return ofStopped(host, all.get(all.size() - 1), last, log.hardState(), "it does not run");
+    HardState stored = log.hardState();
+    // The stored commit index passes an installed snapshot only with the next write.
+    long commit = Math.max(stored.commit(), log.snapshot().index());
+    HardState state = new HardState(stored.term(), stored.votedFor(), commit);
+    return ofStopped(host, all.get(all.size() - 1), last, state, "it does not run");
   }
 
   static ReplicaReport ofStopped(

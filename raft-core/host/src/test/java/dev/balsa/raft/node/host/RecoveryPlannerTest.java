@@ -10,6 +10,8 @@ import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.RecoveryPlan;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +51,12 @@ class RecoveryPlannerTest {
     assertThat(planWithoutCheckQuorum().voters()).containsExactly(3L, 4L, 5L);
     runs(2, 0);
     assertThatThrownBy(this::planWithoutCheckQuorum).hasMessageContaining("it has a quorum");
+  }
+
+  @Test
+  void aStoredReplicaHasCommittedItsSnapshot() {
+    RecoveredLog installed = RecoveredLog.fresh(new SnapshotMetadata(new EntryId(1, 9), JOINT));
+    assertThat(ReplicaReport.ofStored(new MemberId(1, 100), installed).commit()).isEqualTo(9);
   }
 
   @Test
