@@ -37,6 +37,10 @@ import java.util.List;
  * or receives can change the log. The methods named {@code NoCopy} skip that copy: their arrays are
  * shared with the log and must never be modified.
  *
+ * <p><b>Exceptions.</b> A method throws only what its javadoc lists, in every role, during a
+ * snapshot install and in a joint configuration. A request that comes at the wrong moment returns a
+ * {@link Refusal}, and a late completion is ignored. Arguments must not be null unless stated.
+ *
  * <p><b>Threads.</b> None of its own; all methods are to be called by one thread at a time.
  */
 public final class RawNode {
@@ -51,6 +55,8 @@ public final class RawNode {
    *
    * @param applied at least the snapshot's index: a state machine without a disk of its own
    *     restores the snapshot before this call
+   * @throws IllegalArgumentException if the log does not connect to its snapshot, or {@code
+   *     applied} is below the snapshot's index or above the last index
    */
   public RawNode(RaftConfig config, RecoveredLog log, long applied) {
     this(config, log, applied, null);
@@ -60,6 +66,7 @@ public final class RawNode {
    * The same, with somebody who hears everything that the member does.
    *
    * @param trace null for nobody, which costs nothing
+   * @throws IllegalArgumentException as {@link #RawNode(RaftConfig, RecoveredLog, long)} does
    */
   public RawNode(RaftConfig config, RecoveredLog log, long applied, TraceSink trace) {
     this.trace = trace == null ? null : event -> trace.on(Payloads.copy(event));
@@ -105,6 +112,7 @@ public final class RawNode {
    * {@link #ticksUntilDue} of them, all but the last pass unnoticed, whatever their number.
    *
    * @param ticks at least 1
+   * @throws IllegalArgumentException if {@code ticks} is below 1
    */
   public void advance(int ticks) {
     advance(0, ticks);
@@ -126,6 +134,7 @@ public final class RawNode {
    *
    * @param nowNanos a monotonic clock's reading, which only the trace receives
    * @param ticks at least 1
+   * @throws IllegalArgumentException if {@code ticks} is below 1
    * @deprecated use {@link #advance(int)}
    */
   @Deprecated
@@ -177,6 +186,7 @@ public final class RawNode {
    * copied, so the caller may reuse the list and the arrays.
    *
    * @param commands at least one
+   * @throws IllegalArgumentException if there is no command
    */
   public ProposeResult propose(List<byte[]> commands) {
     return proposeNoCopy(Payloads.copyCommands(commands));
@@ -187,6 +197,7 @@ public final class RawNode {
    * never modify them again. The list is not kept.
    *
    * @param commands at least one
+   * @throws IllegalArgumentException if there is no command
    */
   public ProposeResult proposeNoCopy(List<byte[]> commands) {
     raft.wake();
@@ -304,6 +315,12 @@ public final class RawNode {
    * dev.balsa.raft.model.ForwardState}, or never. The commands are copied, so the caller may reuse
    * the list and the arrays.
    *
+   * <p>The network may reorder and duplicate these messages. The leader appends and answers each
+   * one once, in order of arrival. It drops one without an answer if 256 later ones of this member,
+   * or one of a later boot epoch, arrived before it. The answer can arrive after the entries.
+   *
+   * @param first has this member's boot epoch, and a higher sequence than in every earlier call
+   * @param commands at least one
    * @return null if sent, else why not
    */
   public Refusal forward(RequestId first, List<byte[]> commands) {
@@ -331,6 +348,7 @@ public final class RawNode {
    *
    * @param request a name that no read of this member waits under
    * @return null if asked, else why not
+   * @throws IllegalArgumentException if a read with this id has not been answered yet
    */
   public Refusal readIndex(RequestId request) {
     raft.wake();
@@ -343,8 +361,15 @@ public final class RawNode {
 
   /**
    * Appends the current configuration with these lease settings; ends as {@link #proposeMembership}
-   * does. It needs feature level 2, and every member's host must call {@link #observeClock}:
-   * otherwise that member commits nothing when it becomes leader.
+   * does.
+   *
+   * <p>It is refused with {@code INVALID_CHANGE} below feature level {@link
+   * LeaseReads#FEATURE_LEVEL}, and a new group starts at level 0. So first call {@link
+   * #raiseFeatureLevel} on the leader, and wait until that entry has committed.
+   *
+   * <p>Every member's host must call {@link #observeClock}: otherwise that member commits nothing
+   * when it becomes leader. The core does not serve reads from the lease; the host does, with
+   * {@link #readLease}.
    */
   public ProposeResult proposeLeaseReads(LeaseReads settings) {
     raft.wake();
@@ -582,7 +607,7 @@ public final class RawNode {
    *
    * @param next has this member as its only voter, feature level 3 and a {@link Founding#successor}
    * @param term above that of every member
-   * @throws IllegalArgumentException otherwise
+   * @throws IllegalArgumentException otherwise; {@link #status} has this member's term and founding
    */
   public void beginRefounding(Membership next, long term) {
     raft.wake();
@@ -621,6 +646,9 @@ public final class RawNode {
   /**
    * Everything to be done now. May be called again before the last one is persisted or applied. The
    * payloads of its entries and messages are copies that belong to the caller.
+   *
+   * @throws IllegalStateException if an invariant of the algorithm is broken, which is a bug; the
+   *     host must stop this member
    */
   public Ready ready() {
     return Payloads.copy(readyNoCopy());
@@ -628,18 +656,28 @@ public final class RawNode {
 
   /**
    * Like {@link #ready}, but the payloads are those of the log. The caller must never modify them.
+   *
+   * @throws IllegalStateException as {@link #ready} does
    */
   public Ready readyNoCopy() {
     return readies.next();
   }
 
-  /** The writes of this Ready, and of all before it, are durable. */
+  /**
+   * The writes of this Ready, and of all before it, are durable.
+   *
+   * @throws IllegalArgumentException if no Ready with this number has been returned
+   */
   public void onPersisted(long number) {
     raft.wake();
     readies.onPersisted(number);
   }
 
-  /** The state machine has applied everything up to {@code index}, or restored a snapshot at it. */
+  /**
+   * The state machine has applied everything up to {@code index}, or restored a snapshot at it.
+   *
+   * @throws IllegalStateException if no Ready has handed out this index
+   */
   public void onApplied(long index) {
     raft.wake();
     readies.onApplied(index);
@@ -669,7 +707,8 @@ public final class RawNode {
    *
    * @param received at least as new as {@code offered}, and committed no later than in this
    *     member's current term
-   * @throws IllegalArgumentException if it is older than the offer, or of a later term
+   * @throws IllegalArgumentException if it is older than the offer, or of a later term than that in
+   *     {@link #status}. Compare the terms first, and call {@link #onSnapshotFailed} instead
    */
   public void onSnapshotReceived(EntryId offered, SnapshotMetadata received) {
     if (received.index() < offered.index() || received.id().term() > raft.term()) {
@@ -701,7 +740,9 @@ public final class RawNode {
    *
    * @param snapshot at most at the applied index; the current one again, to drop more entries
    * @param firstIndex the first index to keep; at most the snapshot's index plus one
-   * @return whether anything was compacted
+   * @return whether anything was compacted; false if an installed snapshot has overtaken this one
+   * @throws IllegalArgumentException if {@code firstIndex} is above that bound, or the snapshot is
+   *     new and above the last index passed to {@link #onApplied}
    */
   public boolean compact(SnapshotMetadata snapshot, long firstIndex) {
     raft.wake();
@@ -811,12 +852,32 @@ public final class RawNode {
     return raft.requests().isRepairing(peer);
   }
 
-  /** What a snapshot of the state machine at {@code index} must say of itself. */
+  /**
+   * Whether the host may take a snapshot of its state machine at this index now. If so, {@link
+   * #snapshotMetadata} accepts the index, and {@link #compact} accepts the result at any later
+   * time. Changes nothing.
+   *
+   * @return false if {@link #onApplied} has not reached the index, if the log has a later snapshot,
+   *     such as an installed one that waits to be restored, and while {@link #isRestoring}
+   */
+  public boolean canSnapshotAt(long index) {
+    RaftLog log = raft.log();
+    return index >= log.snapshot().index() && index <= log.appliedIndex() && !isRestoring();
+  }
+
+  /**
+   * What a snapshot of the state machine at {@code index} must say of itself.
+   *
+   * @throws IllegalArgumentException if no Ready has handed out this index, or the log has a later
+   *     snapshot. An install can cause that at any time, so ask {@link #canSnapshotAt} first
+   */
   public SnapshotMetadata snapshotMetadata(long index) {
     RaftLog log = raft.log();
     if (index < log.snapshot().index() || index > log.applyingIndex()) {
       throw new IllegalArgumentException(
-          "no snapshot at " + index + ", which is not applied or already below one");
+          "no snapshot at "
+              + index
+              + ", which is not applied or already below one; ask canSnapshotAt first");
     }
     return new SnapshotMetadata(new EntryId(log.termOf(index), index), raft.membershipAt(index));
   }

@@ -7,6 +7,10 @@ import org.jspecify.annotations.NullMarked;
  * A group's settings for lease reads. They are part of its replicated {@code Membership}.
  * Immutable.
  *
+ * <p>{@code RaftNode} needs only these settings. A host on {@code RawNode} must raise the group to
+ * {@link #FEATURE_LEVEL} before {@code proposeLeaseReads}, call {@code observeClock} on every
+ * member, and check {@code readLease} for each read.
+ *
  * <p>Lease reads are linearizable only while every member's monotonic clock runs at the rate of
  * real time, within {@code maxClockDrift}. A clock that stops or jumps breaks that; see
  * docs/lease-reads.md.

@@ -339,7 +339,9 @@ public final class RaftLog {
    * @return whether anything changes
    */
   public boolean maybeCompact(SnapshotMetadata newSnapshot, long newFirst) {
-    if (newSnapshot.index() > applied || newFirst > newSnapshot.index() + 1) {
+    // The current snapshot is above the applied index from its install until it is restored.
+    long highest = Math.max(applied, snapshot.index());
+    if (newSnapshot.index() > highest || newFirst > newSnapshot.index() + 1) {
       throw new IllegalArgumentException(
           "snapshot "
               + newSnapshot.id()

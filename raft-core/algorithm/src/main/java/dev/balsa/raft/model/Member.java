@@ -13,9 +13,14 @@ import java.util.regex.Pattern;
  * @param witness whether it votes and never leads; refused wherever members are named, until a
  *     witness can pass on what it has: of three voters it and one that dies may be the only ones
  *     with the latest entry, and then nobody could lead
- * @param priority any number, 0 by default; a leader transfers leadership to a healthy voter with a
- *     higher one, and voters with a lower one campaign later. It never affects a vote
- * @param autoPromote whether the leader makes this learner a voter when it has caught up
+ * @param priority any number, 0 by default; voters with a lower one campaign later. It never
+ *     affects a vote. {@code RaftNode} also transfers leadership to a healthy voter with a higher
+ *     one. A host on {@code RawNode} must do that itself: on the leader, call {@code
+ *     transferLeadership} for such a voter once {@code isCaughtUp} is true for it
+ * @param autoPromote whether this learner is to become a voter when it has caught up. The algorithm
+ *     only stores the flag, and {@code RaftNode} acts on it. A host on {@code RawNode} must do that
+ *     itself: on the leader, propose {@link MembershipChange#promote} once {@code isCaughtUp} is
+ *     true for the learner
  * @param context opaque text of the user, such as addresses; at most 64 KiB in UTF-8
  */
 public record Member(
@@ -94,7 +99,7 @@ public record Member(
     return new Member(memberId, witness, priority, autoPromote, context);
   }
 
-  /** The same member, to be promoted by the leader when it has caught up as a learner. */
+  /** The same member with {@link #autoPromote} set, which the leader's host must act on. */
   public Member withAutoPromote() {
     return new Member(memberId, witness, priority, true, context);
   }
