@@ -122,6 +122,10 @@
             <param>dev.balsa.raft.fuzz.*</param>
             <param>dev.balsa.raft.planted.*</param>
           </excludedTestClasses>
+          <!-- Otherwise PIT takes Surefire's tag expression, and splits it at blanks into invalid tags. -->
+          <excludedGroups>
+            <param>extended</param>
+          </excludedGroups>
           <threads>${mutation.threads}</threads>
           <timeoutConstant>8000</timeoutConstant>
           <timestampedReports>false</timestampedReports>
