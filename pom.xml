@@ -189,7 +189,6 @@
         <groupId>dev.balsa</groupId>
         <artifactId>raft-service</artifactId>
         <version>${project.version}</version>
-        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>dev.balsa</groupId>
@@ -558,20 +557,23 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-antrun-plugin</artifactId>
+        <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The next build with -Pall then compiles these classes again. -->
+            <!-- Without this marker, the next build with -Pall compiles these classes again. -->
             <id>mark-classes-unchecked</id>
             <phase>initialize</phase>
             <goals>
-              <goal>run</goal>
+              <goal>clean</goal>
             </goals>
             <configuration>
               <skip>${static.checks}</skip>
-              <target>
-                <touch file="${project.build.directory}/unchecked" mkdirs="true"/>
-              </target>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}/checked</directory>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>
@@ -660,12 +662,12 @@
                   <target>
                     <delete>
                       <fileset dir="${project.build.directory}" includes="classes/** test-classes/**" erroronmissingdir="false">
-                        <present targetdir="${project.build.directory}">
-                          <mergemapper to="unchecked"/>
+                        <present targetdir="${project.build.directory}" present="srconly">
+                          <mergemapper to="checked"/>
                         </present>
                       </fileset>
                     </delete>
-                    <delete file="${project.build.directory}/unchecked"/>
+                    <mkdir dir="${project.build.directory}/checked"/>
                   </target>
                 </configuration>
               </execution>

@@ -27,23 +27,10 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>
-    <!-- These make Maven build the three parts first. Their scope keeps them from users, who get their classes in this jar. -->
     <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>raft-algorithm</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>dev.balsa</groupId>
-      <artifactId>raft-host</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
+      <!-- Makes Maven build the three parts first. The scope keeps them from users, who get their classes in this jar. -->
       <groupId>dev.balsa</groupId>
       <artifactId>raft-service</artifactId>
-      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -129,6 +116,18 @@
           <includes>
             <include>module-info.java</include>
           </includes>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- PlantedChangesTest runs the parts' tests against injected bugs. -->
+          <additionalClasspathElements>
+            <element>${project.basedir}/algorithm/target/test-classes</element>
+            <element>${project.basedir}/host/target/test-classes</element>
+            <element>${project.basedir}/service/target/test-classes</element>
+          </additionalClasspathElements>
         </configuration>
       </plugin>
       <plugin>
