@@ -41,7 +41,7 @@ final class ReplicaFailures {
 
   private record Failure(String problem, long at, long reportAt, String reported) {}
 
-  /** A failed start, and how many starts in a row have failed since the operator last asked. */
+  /** A failed start, and the transient failures in a row since the operator last asked. */
   record FailedStart(Throwable cause, long at, long pauseMillis, long inARow) {}
 
   private final Cluster cluster;
@@ -117,7 +117,8 @@ final class ReplicaFailures {
         canPass
             ? ExponentialBackoff.delay(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS, earlier)
             : PATIENCE_MILLIS;
-    failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause, earlier + 1));
+    long inARow = canPass ? earlier + 1 : 0;
+    failedStarts.put(id, new FailedStart(cause, cluster.dispatcher().millis(), pause, inARow));
   }
 
   /** Records a failed step, while {@code unfinished} shards on this host have steps left. */
