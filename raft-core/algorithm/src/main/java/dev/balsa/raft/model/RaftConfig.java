@@ -89,6 +89,37 @@ public record RaftConfig(
     }
   }
 
+  /**
+   * These settings, with {@link #maxCommandBytes} and {@link #maxBytesPerAppend} lowered so that
+   * every append fits into one message. An entry that the transport cannot carry never commits, and
+   * neither does any entry after it.
+   *
+   * @param maxEntryBytesPerMessage how many bytes of entries a message can carry, by {@link
+   *     Entry#bytes()}. A {@code Transport} returns it from the method of this name
+   * @throws IllegalArgumentException if not even a command of one byte fits
+   */
+  public RaftConfig withMessageLimit(long maxEntryBytesPerMessage) {
+    requireAtLeast("maxEntryBytesPerMessage", maxEntryBytesPerMessage, Entry.OVERHEAD_BYTES + 1);
+    return new RaftConfig(
+        self,
+        group,
+        bootEpoch,
+        seed,
+        electionTicks,
+        heartbeatTicks,
+        preVote,
+        checkQuorum,
+        diskStallTicks,
+        (int) Math.min(maxCommandBytes, maxEntryBytesPerMessage - Entry.OVERHEAD_BYTES),
+        (int) Math.min(maxBytesPerAppend, maxEntryBytesPerMessage),
+        maxInflightAppends,
+        maxInflightBytes,
+        maxUncommittedBytes,
+        maxBytesPerApply,
+        maxUnappliedBytes,
+        entryCacheBytes);
+  }
+
   /** A builder with defaults for everything but who this member is. */
   public static Builder builder(MemberId self) {
     return new Builder(self);
