@@ -14,10 +14,12 @@ import dev.balsa.raft.message.RequestVote;
 import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.RaftConfig;
@@ -414,6 +416,20 @@ class ReadyContractTest {
     assertThat(node.disk().hardState().commit()).isZero();
     node.crash(0);
     assertThat(node.restart().commit()).isEqualTo(5);
+  }
+
+  @Test
+  void aRemovedMemberStoresTheCommitOfItsRemovalWithoutASync() {
+    TestNode node = follower(1);
+    Entry removal =
+        Entry.of(
+            id(1, 2), EntryType.CONFIGURATION, MembershipCodec.encode(TestNode.boundVoters(2, 3)));
+    node.receive(new AppendEntries(node.peer(2).route(), 1, id(1, 1), List.of(removal), 2));
+    assertThat(node.readies().stream().map(Ready::persist))
+        .filteredOn(persist -> !persist.isEmpty())
+        .containsExactly(
+            new Persist(null, List.of(removal), new HardState(1, 0, 1), null, true),
+            new Persist(null, List.of(), new HardState(1, 0, 2), null, false));
   }
 
   private static Persist persistWithEntries(TestNode node) {

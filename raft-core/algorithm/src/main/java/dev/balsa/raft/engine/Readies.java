@@ -116,6 +116,7 @@ public final class Readies {
         || raft.changes().hasReset()
         || unwrittenCompaction != null
         || promisesAnew()
+        || owesRemovalCommit()
         || canRestore()
         || canApply()
         || isMembershipNews()
@@ -125,6 +126,18 @@ public final class Readies {
   /** Whether the term or the vote is another than was last handed out to be written. */
   private boolean promisesAnew() {
     return handedOut.term() != raft.term() || handedOut.votedFor() != raft.votedFor();
+  }
+
+  /**
+   * Whether the stored commit index can catch up with a configuration that leaves this member out.
+   * No later write may come to carry it, and a restarted member must know that it was removed.
+   */
+  private boolean owesRemovalCommit() {
+    Membership current = raft.membership();
+    long index = current.id().index();
+    return index > Math.max(handedOut.commit(), raft.log().snapshot().index())
+        && index <= raft.log().applyLimit()
+        && !current.contains(raft.self().id());
   }
 
   private boolean isMembershipNews() {
@@ -181,7 +194,7 @@ public final class Readies {
     List<Entry> entries = raft.log().takeUnwritten();
     boolean mustSync = promisesAnew() || !entries.isEmpty() || reset != null;
     // The commit index is only a hint: it rides with what is written anyway.
-    boolean writes = mustSync || unwrittenCompaction != null;
+    boolean writes = mustSync || unwrittenCompaction != null || owesRemovalCommit();
     if (!writes) {
       return Persist.NOTHING;
     }

@@ -9,8 +9,8 @@ import java.util.List;
  *
  * <p>A crash may keep the hard state and lose the rest: its commit index covers only entries that
  * {@code RawNode.onPersisted} has confirmed and that no pending write replaces. That index causes
- * no write of its own and catches up with the next one, so it can be below the snapshot's index and
- * the applied index. A crash must not keep entries and lose a new term.
+ * no sync and catches up with the next write, so it can be below the snapshot's index and the
+ * applied index. A crash must not keep entries and lose a new term.
  *
  * @param reset an installed snapshot, already durable as a file: the log drops everything and
  *     restarts after it, by one record. Null if none
@@ -20,7 +20,8 @@ import java.util.List;
  * @param compaction what may go at the log's head, null if nothing
  * @param mustSync whether anything here is a promise to the cluster. False for a compaction alone,
  *     whose record may ride with the next write; until that is durable the log may be found to
- *     begin with the snapshot before, which therefore has to stay
+ *     begin with the snapshot before, which therefore has to stay. Also false for a commit index
+ *     alone, which is written once this member's removal has committed
  */
 public record Persist(
     SnapshotMetadata reset,
