@@ -17,6 +17,7 @@ import dev.balsa.raft.model.Persist;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Tombstone;
+import dev.balsa.raft.spi.DirectoryState;
 import dev.balsa.raft.spi.GroupChange;
 import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogEngine;
@@ -37,7 +38,9 @@ import org.junit.jupiter.api.Timeout;
  * What every {@link LogEngine} does. Extend it and say how an engine is made and restarted.
  *
  * <p>Whatever is asserted of the running engine is asserted again after a restart: durable means
- * that there is no difference.
+ * that there is no difference. Each kind of acknowledged write must also survive {@linkplain
+ * #reopenAfterCrash a crash}. docs/contract-tests.md has a recipe, and lists the faults that this
+ * suite cannot see.
  */
 public abstract class LogEngineContract {
   protected static final long GROUP = 7;
@@ -49,11 +52,27 @@ public abstract class LogEngineContract {
 
   protected LogEngine engine;
 
+  private final CrashRestart crashRestart = new CrashRestart(this);
+
   /** A new engine that knows no group. */
   protected abstract LogEngine create() throws IOException;
 
   /** The same engine after a restart. Closes the one given. */
   protected abstract LogEngine reopen(LogEngine running) throws IOException;
+
+  /**
+   * The same engine after a crash: nothing that {@code close} would save may be kept.
+   *
+   * <p>The default calls {@link #reopen} with a stand-in for the engine. If the test's {@code
+   * TempDir} fields hold files, closing the stand-in closes the engine and then puts those files
+   * back as they were before. Otherwise it leaves the engine open until the test ends. If neither
+   * works, the test fails; it is never skipped.
+   *
+   * <p>Override it to kill a storage server, or to drop unsynced data as a power cut does.
+   */
+  protected LogEngine reopenAfterCrash(LogEngine running) throws IOException {
+    return crashRestart.restart(running);
+  }
 
   /**
    * Lets the disk under the engine run out of room, so that the engine comes to say so while it is
@@ -141,7 +160,11 @@ public abstract class LogEngineContract {
 
   @AfterEach
   void stop() throws IOException {
-    engine.close();
+    try {
+      engine.close();
+    } finally {
+      crashRestart.closeAbandoned();
+    }
   }
 
   // ------------------------------------------------------------ groups
@@ -766,6 +789,143 @@ public abstract class LogEngineContract {
         });
   }
 
+  // ------------------------------------------------------------ crashes
+
+  // Each crash directly follows the write under test, because a later call might flush it.
+
+  private RecoveredLog recoverAfterCrash() throws IOException {
+    engine = reopenAfterCrash(engine);
+    RecoveredLog log = engine.recover(GROUP);
+    assertThat(log).as("the group after a crash").isNotNull();
+    return log;
+  }
+
+  @Test
+  void bootstrapSurvivesACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    assertThat(recoverAfterCrash()).isEqualTo(RecoveredLog.fresh(BEGINNING));
+    change(GroupChange.bootstrap(OTHER_GROUP, BEGINNING));
+    engine = reopenAfterCrash(engine);
+    assertThat(engine.recover(OTHER_GROUP)).isEqualTo(RecoveredLog.fresh(BEGINNING));
+  }
+
+  @Test
+  void entriesSurviveACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    write(append(entries(1, 1, 3)));
+    write(append(entries(1, 4, 4)));
+    assertThat(recoverAfterCrash().lastIndex()).isEqualTo(4);
+    assertThat(readAll(GROUP)).isEqualTo(entries(1, 1, 4));
+  }
+
+  /** The host writes through {@code submit}, and for several groups at once. */
+  @Test
+  void aSubmittedBatchSurvivesACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    engine.bootstrap(OTHER_GROUP, BEGINNING);
+    write(append(entries(1, 1, 3)));
+    LogEngine.Submission submission =
+        engine.submit(
+            List.of(
+                new GroupWrite(OTHER_GROUP, append(entries(2, 1, 2))),
+                new GroupWrite(GROUP, compaction(snapshot(1, 2), 3))));
+    while (!submission.advance()) {
+      assertThat(submission.waitsForRoom()).isFalse();
+    }
+    assertThat(recoverAfterCrash().snapshot()).isEqualTo(snapshot(1, 2));
+    assertThat(readAll(OTHER_GROUP)).isEqualTo(entries(2, 1, 2));
+  }
+
+  @Test
+  void termAndVoteSurviveACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    write(hardState(3, 0, 0));
+    assertThat(recoverAfterCrash().hardState()).isEqualTo(new HardState(3, 0, 0));
+    write(hardState(3, 2, 0));
+    assertThat(recoverAfterCrash().hardState()).isEqualTo(new HardState(3, 2, 0));
+    write(new Persist(null, entries(4, 1, 2), new HardState(4, 1, 0), null, true));
+    assertThat(recoverAfterCrash().hardState()).isEqualTo(new HardState(4, 1, 0));
+  }
+
+  @Test
+  void truncationSurvivesACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    write(append(entries(1, 1, 5)));
+    write(append(entries(2, 2, 2)));
+    assertThat(recoverAfterCrash().lastIndex()).isEqualTo(2);
+    assertThat(readAll(GROUP)).containsExactly(entries(1, 1, 1).get(0), entries(2, 2, 2).get(0));
+  }
+
+  /** After that write, the host deletes the previous snapshot. */
+  @Test
+  void compactionSurvivesACrashAfterTheNextSyncedWrite() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    write(append(entries(1, 1, 5)));
+    write(compaction(snapshot(1, 4), 3));
+    write(append(entries(1, 6, 6)));
+    assertThat(recoverAfterCrash().snapshot()).isEqualTo(snapshot(1, 4));
+    assertThat(readAll(GROUP)).isEqualTo(entries(1, 3, 6));
+  }
+
+  @Test
+  void resetSurvivesACrash() throws IOException {
+    engine.bootstrap(GROUP, BEGINNING);
+    write(append(entries(1, 1, 9)));
+    write(reset(snapshot(2, 5)));
+    assertThat(recoverAfterCrash().snapshot()).isEqualTo(snapshot(2, 5));
+    assertThat(readAll(GROUP)).isEmpty();
+  }
+
+  @Test
+  void aCreatedSnapshotSurvivesACrash() throws IOException {
+    take(snapshot(2, 10), content(1, 1000));
+    engine = reopenAfterCrash(engine);
+    assertHolds(snapshot(2, 10), content(1, 1000));
+  }
+
+  @Test
+  void aReceivedSnapshotSurvivesACrash() throws IOException {
+    byte[] content = content(2, 1000);
+    long digest = SnapshotDigest.of(content);
+    try (SnapshotStore.Sink sink =
+        engine.snapshots().receive(GROUP, snapshot(3, 9), content.length, digest)) {
+      sink.write(content);
+      sink.commit();
+    }
+    engine = reopenAfterCrash(engine);
+    assertHolds(snapshot(3, 9), content);
+  }
+
+  @Test
+  void deletionSurvivesACrash() throws IOException {
+    assumeTrue(engine.canDelete());
+    engine.bootstrap(GROUP, BEGINNING);
+    write(append(entries(2, 1, 9)));
+    change(GroupChange.delete(GROUP));
+    engine = reopenAfterCrash(engine);
+    assertThat(engine.recover(GROUP)).isNull();
+    assertThat(engine.isDeleted(GROUP)).isTrue();
+  }
+
+  @Test
+  void directoryStateSurvivesACrash() throws IOException {
+    assumeTrue(engine.directoryState() != null, "this engine keeps no directory state");
+    engine.store(DirectoryState.NEW.replacing(List.of(GROUP)));
+    engine = reopenAfterCrash(engine);
+    assertThat(engine.directoryState().formerGroups()).containsExactly(GROUP);
+  }
+
+  /** With a repeated boot epoch, a member would take replies to its previous run for its own. */
+  @Test
+  void bootEpochSurvivesACrash() throws IOException {
+    for (int crashes = 0; crashes < 2; crashes++) {
+      var before = engine.identity();
+      engine = reopenAfterCrash(engine);
+      assertThat(engine.identity().member()).isEqualTo(before.member());
+      assertThat(engine.identity().bootEpoch()).isEqualTo(before.bootEpoch() + 1);
+    }
+  }
+
   // ------------------------------------------------------------ room
 
   /** More than any engine under test takes before it has to look for room. */
@@ -838,6 +998,7 @@ public abstract class LogEngineContract {
     while (engine.isStorageFull()) {
       // It may look in the background, and say so a moment later.
       engine.retryStorage();
+      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
       Thread.onSpinWait();
     }
     // As much as would not have gone on what it had left.

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * What every {@link Transport} does. A subclass says how to make one, and how to break the network
- * between two.
+ * between two. For a transport over TCP, extend {@link TcpTransportContract}.
  *
  * <p>Transports may lose messages, so each test first waits until one gets through, and only then
  * counts on those that follow.
@@ -120,7 +120,13 @@ public abstract class TransportContract {
     return new Heartbeat(route, 2, EntryId.ZERO, round, true);
   }
 
+  /** A timeout only interrupts, so a loop that polls a broken transport would never end. */
+  private static void failIfTimedOut() {
+    assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
+  }
+
   private void send(long from, long to, long round) {
+    failIfTimedOut();
     transport(from).send(GROUP, heartbeat(from, to, round));
   }
 
@@ -521,6 +527,7 @@ public abstract class TransportContract {
 
   private static void awaitClosed(MemorySnapshot snapshot) {
     while (snapshot.open.get() > 0) {
+      failIfTimedOut();
       Thread.onSpinWait();
     }
   }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.netty;
+package dev.balsa.raft.contract;
 
 import java.io.IOException;
 import java.io.InputStream;
