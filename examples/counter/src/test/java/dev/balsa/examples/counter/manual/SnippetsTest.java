@@ -26,8 +26,11 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code text} block. Any other block must be consecutive lines of a source file that the build
  * compiles, or of such a program, apart from white space. To add a snippet, write it in a test and
  * paste it into the page.
+ *
+ * <p>The blocks of {@link #RECIPE} are JUnit classes, which {@code .ci/release check} runs.
  */
 class SnippetsTest {
+  private static final Path RECIPE = Page.ROOT.resolve("docs/contract-tests.md");
   private static final Pattern LOOPBACK = Pattern.compile("127\\.0\\.0\\.1:\\d+");
   private static final Pattern MODULE = Pattern.compile("<module>(.*?)</module>");
 
@@ -119,7 +122,9 @@ class SnippetsTest {
   private static List<Page> pages() throws IOException {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
     for (Path file : files(Page.ROOT.resolve("docs"), ".md")) {
-      pages.add(Page.read(Page.ROOT.relativize(file).toString()));
+      if (!file.equals(RECIPE)) {
+        pages.add(Page.read(Page.ROOT.relativize(file).toString()));
+      }
     }
     return pages;
   }
