@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.maelstrom;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Json;
 import dev.balsa.raft.maelstrom.wire.Lines;
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.MalformedMessageException;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.message.MessageCodec;
+import dev.balsa.raft.message.ProposeResponse;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.ProtobufMessageCodec;
 import dev.balsa.raft.spi.LogIdentity;
@@ -40,6 +43,7 @@ final class MaelstromTransport implements Transport {
   private final Map<Long, String> peers = new ConcurrentHashMap<>();
   private final SnapshotTransfers snapshots;
   private final Map<MemberId, Long> acceptedBootEpochs = new ConcurrentHashMap<>();
+  private final RecentAnswers answers = new RecentAnswers();
   private volatile LogIdentity identity;
   private volatile Listener listener;
 
@@ -74,6 +78,13 @@ final class MaelstromTransport implements Transport {
       String type = TYPE + message.type().name().toLowerCase(Locale.ROOT);
       ObjectNode body = Json.body(type).put("frame", encode(group, message));
       body.put("boot_epoch", identity.bootEpoch()).put("feature_level", listener.featureLevel());
+      if (message instanceof ProposeResponse answer) {
+        answers.add(group, answer);
+      } else if (message instanceof AppendEntries append) {
+        for (ProposeResponse answer : answers.naming(group, append)) {
+          body.withArrayProperty("answers").add(encode(group, answer));
+        }
+      }
       sendBody(peer, body);
     }
   }
@@ -119,8 +130,15 @@ final class MaelstromTransport implements Transport {
       snapshots.receive(message);
       return;
     }
+    for (JsonNode answer : message.body().path("answers")) {
+      receiveFrame(message, answer.asText());
+    }
+    receiveFrame(message, message.body().path("frame").asText());
+  }
+
+  private void receiveFrame(Envelope message, String text) {
     try {
-      byte[] frame = Base64.getDecoder().decode(message.body().path("frame").asText());
+      byte[] frame = Base64.getDecoder().decode(text);
       MessageCodec.Envelope envelope = codec.decode(ByteBuffer.wrap(frame));
       if (acceptHandshake(message, envelope.message().route().from())) {
         listener.onMessage(envelope.group(), envelope.message());

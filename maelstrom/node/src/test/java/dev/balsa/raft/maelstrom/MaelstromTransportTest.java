@@ -7,9 +7,15 @@ import dev.balsa.raft.contract.MemorySnapshot;
 import dev.balsa.raft.maelstrom.wire.Envelope;
 import dev.balsa.raft.maelstrom.wire.Lines;
 import dev.balsa.raft.maelstrom.wire.MalformedLineException;
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.ProposeResponse;
+import dev.balsa.raft.message.Route;
+import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.model.ProposeResult;
+import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
@@ -21,6 +27,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Scanner;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
@@ -34,6 +42,8 @@ class MaelstromTransportTest {
 
   private final List<Thread> threads = new ArrayList<>();
   private final MemorySnapshot.Receiver receiver = new MemorySnapshot.Receiver();
+
+  private final BlockingQueue<Message> received = new LinkedBlockingQueue<>();
 
   /** Of the pieces and questions on the way, those with these numbers are lost. */
   private IntPredicate isLost = number -> false;
@@ -112,6 +122,24 @@ class MaelstromTransportTest {
   }
 
   @Test
+  void theAnswerToAForwardArrivesNoLaterThanItsEntry() throws Exception {
+    isLost = number -> number == 0;
+    open();
+    Route route = new Route(new MemberId(1, 10), new MemberId(2, 20));
+    EntryId id = new EntryId(1, 3);
+    Message answer =
+        new ProposeResponse(route, 1, new RequestId(1, 1), 1, ProposeResult.accepted(id));
+    fetching.send(5, answer);
+    for (long index = 2; index <= 3; index++) {
+      List<Entry> entries = List.of(Entry.noOp(new EntryId(1, index)));
+      fetching.send(5, new AppendEntries(route, 1, new EntryId(1, index - 1), entries, 0));
+    }
+    assertThat(received.take()).isInstanceOf(AppendEntries.class);
+    assertThat(received.take()).isEqualTo(answer);
+    assertThat(received.take()).isInstanceOf(AppendEntries.class);
+  }
+
+  @Test
   void anEmptySnapshotIsFetched() throws Exception {
     assertThat(fetch(0)).isEqualTo("complete");
   }
@@ -176,7 +204,9 @@ class MaelstromTransportTest {
 
   private final class Listener implements Transport.Listener {
     @Override
-    public void onMessage(long group, Message message) {}
+    public void onMessage(long group, Message message) {
+      received.add(message);
+    }
 
     @Override
     public void onUnreachable(long peer) {}
