@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.rawnode;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
@@ -144,10 +147,20 @@ final class SimulatedCluster {
 
     @Override
     public void send(long group, Message message) {
+      guard(() -> checkStored(message));
       int dice = isLossy ? random.nextInt(100) : 50;
       int copies = dice < 2 ? 0 : dice < 95 ? 1 : 2;
       for (int copy = 0; copy < copies; copy++) {
         after(1 + random.nextInt(copy == 0 ? 3 : 100), () -> deliver(message));
+      }
+    }
+
+    /** Few power cuts would reveal an early acknowledgement, so each one is checked. */
+    private void checkStored(Message message) throws IOException {
+      if (message instanceof AppendEntriesResponse response && !response.rejected()) {
+        assertThat(wal.recover(Replica.GROUP).lastIndex())
+            .as("the stored log when sending %s", response)
+            .isGreaterThanOrEqualTo(response.index());
       }
     }
 
