@@ -42,6 +42,15 @@ class TracedInputsTest {
   }
 
   @Test
+  void theCacheShrinksAlsoWithoutATrace() {
+    RawNode untraced = TestNode.member(1, 1).start().becomeLeader().raw().copy();
+    var last = List.of(untraced.status().last());
+    assertThat(untraced.cachedEntries(last)).hasSize(1);
+    untraced.setEntryCacheBytes(0);
+    assertThat(untraced.cachedEntries(last)).isEmpty();
+  }
+
+  @Test
   void everyInputIsHeard() {
     List<byte[]> commands = List.of(new byte[1]);
     RequestId request = new RequestId(1, 1);

@@ -94,6 +94,14 @@ class LeaseTest {
   }
 
   @Test
+  void aLeaderThatWaitsForAnOldLeaseAsksFollowersToRetryTheirReads() {
+    elect(0);
+    node.receive(node.peer(4).asksForRead(1, 1)).tick(1);
+    assertThat(node.takeOnly(ReadIndexResponse.class).refusal().reason())
+        .isEqualTo(Refusal.Reason.NO_COMMIT_IN_TERM);
+  }
+
+  @Test
   void aLeaseCountsFromTheFirstSendingOfARoundThatAQuorumAnswers() {
     leaseUntil800();
     clock(600);
