@@ -52,6 +52,10 @@ record HttpApi(EventLoop loop, Transport transport) implements HttpHandler {
   private CompletableFuture<Reply> route(HttpExchange exchange) throws IOException {
     String route = exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
     String query = exchange.getRequestURI().getQuery();
+    // Decoding turns every malformed byte into U+FFFD, so different keys would become one.
+    if ((route + query).contains("\uFFFD")) {
+      throw new IllegalArgumentException("the URL is not UTF-8; encode the key, as in hex");
+    }
     if (route.startsWith("GET /kv/")) {
       String key = route.substring("GET /kv/".length());
       return loop.call(key.length(), (replica, reply) -> replica.requests.read(key, reply));

@@ -112,6 +112,8 @@ class ScriptTest {
     assertThat(call(1, "GET", "/keys", "")).startsWith("400 cannot serve GET /keys; use GET /kv/");
     assertThat(call(1, "PUT", "/kv/k?if=a", "")).contains("400 unknown parameter if=a; use expect");
     assertThat(call(1, "PUT", "/kv/k", "\377")).startsWith("400 the value is not UTF-8");
+    assertThat(call(1, "PUT", "/kv/%ff", "")).startsWith("400 the URL is not UTF-8");
+    assertThat(call(1, "PUT", "/kv/k?expect=%ff", "")).startsWith("400 the URL is not UTF-8");
     assertThat(call(1, "POST", "/members?remove=x", "")).startsWith("400 cannot parse remove=x");
     assertThat(call(1, "POST", "/members?add=5@127.0.0.1", "")).startsWith("400 ").contains("port");
   }
