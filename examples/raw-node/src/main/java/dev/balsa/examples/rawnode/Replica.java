@@ -7,6 +7,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FetchRequest;
+import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Persist;
@@ -70,6 +71,8 @@ final class Replica {
             .build()
             .withMessageLimit(transport.maxEntryBytesPerMessage());
     raft = new RawNode(config, recovered, applied);
+    // Otherwise two founders that have lost their disks would start an empty cluster.
+    raft.setFirstElection(FirstElection.ALL_FOUNDERS);
     requests = new Requests(raft, config);
     connect(raft.status().membership());
   }
