@@ -432,6 +432,30 @@ class ReadyContractTest {
             new Persist(null, List.of(), new HardState(1, 0, 2), null, false));
   }
 
+  @Test
+  void aRemovedMemberStoresThatCommitAlsoBelowALaterConfiguration() {
+    TestNode node = follower(1);
+    List<Entry> entries = List.of(configuration(2, 2, 3), configuration(3, 2));
+    node.receive(new AppendEntries(node.peer(2).route(), 1, id(1, 1), entries, 2));
+    assertThat(node.readies().stream().map(Ready::persist))
+        .contains(new Persist(null, List.of(), new HardState(1, 0, 2), null, false));
+  }
+
+  @Test
+  void aMemberStoresNoCommitByItselfBeforeItsRemovalHasCommitted() {
+    TestNode node = follower(1);
+    List<Entry> entries = List.of(configuration(2, 1, 2), configuration(3, 2));
+    node.receive(new AppendEntries(node.peer(2).route(), 1, id(1, 1), entries, 2));
+    assertThat(node.readies().stream().map(Ready::persist))
+        .filteredOn(persist -> !persist.isEmpty())
+        .containsExactly(new Persist(null, entries, new HardState(1, 0, 1), null, true));
+  }
+
+  private static Entry configuration(long index, long... voters) {
+    byte[] data = MembershipCodec.encode(TestNode.boundVoters(voters));
+    return Entry.of(id(1, index), EntryType.CONFIGURATION, data);
+  }
+
   private static Persist persistWithEntries(TestNode node) {
     return node.readies().stream()
         .map(Ready::persist)

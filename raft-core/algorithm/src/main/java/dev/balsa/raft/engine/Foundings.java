@@ -91,15 +91,31 @@ public final class Foundings {
     if (!isPending()) {
       return;
     }
-    RaftLog log = raft.log();
     long index = own().index();
-    EntryId entry = raft.changes().membershipAt(index).id();
-    if (entry.index() == index
-        && (log.holds(entry.plus(1))
-            || raft.membership().id().index() > index
-            || (allLeadersWait(index) && repeatsTermFrom(index)))) {
-      log.maybeCommit(index);
+    if (isProvenByLog(index)) {
+      raft.log().maybeCommit(index);
     }
+  }
+
+  /**
+   * Whether the founding committed between these indexes, and a restart could learn that only from
+   * the stored commit index. Without it, the later entries would pass for ones that may be given
+   * up.
+   */
+  boolean needsStoredCommit(long stored, long storable) {
+    long index = own().index();
+    return index > stored
+        && index <= storable
+        && index < raft.log().lastIndex()
+        && !isProvenByLog(index);
+  }
+
+  private boolean isProvenByLog(long index) {
+    EntryId entry = raft.changes().membershipAt(index).id();
+    return entry.index() == index
+        && (raft.log().holds(entry.plus(1))
+            || raft.membership().id().index() > index
+            || (allLeadersWait(index) && repeatsTermFrom(index)));
   }
 
   /** At feature level 0 a leader may run commit 8b1a292, which appends commands at once. */

@@ -116,7 +116,7 @@ public final class Readies {
         || raft.changes().hasReset()
         || unwrittenCompaction != null
         || promisesAnew()
-        || owesRemovalCommit()
+        || owesCommit()
         || canRestore()
         || canApply()
         || isMembershipNews()
@@ -128,16 +128,23 @@ public final class Readies {
     return handedOut.term() != raft.term() || handedOut.votedFor() != raft.votedFor();
   }
 
-  /**
-   * Whether the stored commit index can catch up with a configuration that leaves this member out.
-   * No later write may come to carry it, and a restarted member must know that it was removed.
-   */
-  private boolean owesRemovalCommit() {
-    Membership current = raft.membership();
-    long index = current.id().index();
-    return index > Math.max(handedOut.commit(), raft.log().snapshot().index())
-        && index <= raft.log().applyLimit()
-        && !current.contains(raft.self().id());
+  /** Whether the commit index must be stored now, because no later write may come to carry it. */
+  private boolean owesCommit() {
+    long stored = Math.max(handedOut.commit(), raft.log().snapshot().index());
+    long storable = raft.log().applyLimit();
+    return storable > stored
+        && (isRemovedBetween(stored, storable)
+            || raft.foundings().needsStoredCommit(stored, storable));
+  }
+
+  /** A restarted member must know that it was removed, or its replica could not be deleted. */
+  private boolean isRemovedBetween(long stored, long storable) {
+    long self = raft.self().id();
+    if (raft.membership().contains(self)) {
+      return false;
+    }
+    Membership committed = raft.membershipAt(storable);
+    return committed.id().index() > stored && !committed.contains(self);
   }
 
   private boolean isMembershipNews() {
@@ -194,7 +201,7 @@ public final class Readies {
     List<Entry> entries = raft.log().takeUnwritten();
     boolean mustSync = promisesAnew() || !entries.isEmpty() || reset != null;
     // The commit index is only a hint: it rides with what is written anyway.
-    boolean writes = mustSync || unwrittenCompaction != null || owesRemovalCommit();
+    boolean writes = mustSync || unwrittenCompaction != null || owesCommit();
     if (!writes) {
       return Persist.NOTHING;
     }

@@ -21,7 +21,7 @@ import java.util.List;
  * @param mustSync whether anything here is a promise to the cluster. False for a compaction alone,
  *     whose record may ride with the next write; until that is durable the log may be found to
  *     begin with the snapshot before, which therefore has to stay. Also false for a commit index
- *     alone, which is written once this member's removal has committed
+ *     alone, which is written when a restart needs it, as after this member's removal
  */
 public record Persist(
     SnapshotMetadata reset,

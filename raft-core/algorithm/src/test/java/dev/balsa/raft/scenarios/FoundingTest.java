@@ -22,10 +22,13 @@ import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.FirstElection;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
+import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -144,6 +147,31 @@ class FoundingTest {
       assertThat(commitAfterCrash(first, noOp, entry(2, 3))).isEqualTo(1);
       assertThat(commitAfterCrash(first, noOp, Entry.noOp(id(3, 3)))).isZero();
     }
+  }
+
+  @Test
+  void aMemberStoresTheFoundingsCommitIfItsLogDoesNotProveIt() {
+    TestNode node = founder().start();
+    List<Entry> log = List.of(configuration(1, 1, OURS), Entry.noOp(id(2, 2)), entry(2, 3));
+    node.receive(new AppendEntries(node.peer(2).route(), 2, EntryId.ZERO, log, 3));
+
+    assertThat(node.readies().stream().map(Ready::persist))
+        .filteredOn(persist -> !persist.isEmpty())
+        .containsExactly(
+            new Persist(null, log, new HardState(2, 0, 0), null, true),
+            new Persist(null, List.of(), new HardState(2, 0, 3), null, false));
+  }
+
+  @Test
+  void aMemberStoresNoCommitByItselfBeforeTheFoundingHasCommitted() {
+    TestNode node = founder().start();
+    Entry founding = configuration(1, 2, new Founding(OURS.id(), 2));
+    List<Entry> log = List.of(entry(1, 1), founding, Entry.noOp(id(2, 3)));
+    node.receive(new AppendEntries(node.peer(2).route(), 2, EntryId.ZERO, log, 1));
+
+    assertThat(node.readies().stream().map(Ready::persist))
+        .filteredOn(persist -> !persist.isEmpty())
+        .containsExactly(new Persist(null, log, new HardState(2, 0, 0), null, true));
   }
 
   private static long commitAfterCrash(Entry... log) {
