@@ -73,7 +73,8 @@ class ExclusionsTest {
         m -> m instanceof AppendEntries append && m.to() == 5 && append.prev().index() > 1);
     cluster.drop(message -> true).tick(1, 1).settle();
     cluster.deliver(cluster.inFlight().get(0)).settle().drop(message -> true);
-    cluster.crash(5).restart(5).heal().isolate(1, 3, 4).node(2).campaign();
+    cluster.isolate(5).node(5).campaign();
+    cluster.settle().heal().isolate(1, 3, 4).node(2).campaign();
     cluster.settle();
     assertThat(cluster.node(2).term()).isEqualTo(2);
     assertThat(cluster.node(2).commit()).isEqualTo(2);
