@@ -53,6 +53,30 @@ class TestClassesScriptTest {
   }
 
   @Test
+  void aPrivateOrLocalSubclassIsAFixtureUnlessItDeclaresTests() throws Exception {
+    source("one", "Contract", "abstract class Contract" + BODY);
+    source(
+        "one",
+        "Outer",
+        """
+        class Outer {
+          void method() {
+            class Local extends Contract {}
+          }
+
+          private static class Fixture extends Contract {}
+
+          private static class Forgotten {
+            @Test
+            void passes() {}
+          }
+        }
+        """);
+
+    assertThat(missing(1)).containsExactly("one p.Outer$Forgotten");
+  }
+
+  @Test
   void onlyANewReportOfARunInTheSameModuleCounts() throws Exception {
     source("two", "RanTest", "class RanTest" + BODY);
     source("one", "SkippedTest", "class SkippedTest" + BODY);
