@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
 class MaelstromClusterTest {
   @Test
   void initIsTheFirstMessageOfARestartedNode(@TempDir Path directory) throws Exception {
