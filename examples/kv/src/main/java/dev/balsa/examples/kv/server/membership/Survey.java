@@ -116,11 +116,21 @@ public final class Survey {
       Map<Long, String> others = new TreeMap<>(answer.addresses());
       others.values().removeIf(this::isOwn);
       long agreeing =
-          others.values().stream().filter(each -> answer.equals(answers.get(each))).count();
+          others.values().stream().filter(each -> agrees(answer, answers.get(each))).count();
       if (agreeing > others.size() / 2) {
         return answer;
       }
     }
     return null;
+  }
+
+  /**
+   * Ignores which ids are bound. Members differ in that while a new leader binds them, and an empty
+   * member that found no agreement then would format its log for another cluster id.
+   */
+  private static boolean agrees(Introduction answer, Introduction other) {
+    return other != null
+        && other.clusterId() == answer.clusterId()
+        && other.addresses().equals(answer.addresses());
   }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.spi.Introduction;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -44,6 +45,18 @@ class SurveyTest {
     assertThat(findings.idAt(OWN)).isEqualTo(4);
     assertThat(findings.idAt("elsewhere:1")).isZero();
     assertThat(findings.asked()).as("b as well, which a names").isEqualTo(2);
+  }
+
+  @Test
+  void membersThatDifferOnlyInTheBoundIdsAgree() {
+    answers.put("a:1", new Introduction(0xc1, NEW.addresses(), Set.of(1L, 2L)));
+    answers.put("b:1", NEW);
+    Survey.Findings findings = ask("a:1", "b:1");
+    assertThat(findings.agreed()).isNotNull();
+    assertThat(findings.idAt(OWN)).isEqualTo(4);
+
+    answers.put("b:1", new Introduction(0xc2, NEW.addresses()));
+    assertThat(ask("a:1", "b:1").agreed()).as("another cluster").isNull();
   }
 
   /** A member that lags behind names one that has been replaced. */
