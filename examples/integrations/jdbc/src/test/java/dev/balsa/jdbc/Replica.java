@@ -52,6 +52,10 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
       return entry(10, 16).putLong(0).putLong(millis).array();
     }
 
+    static byte[] level(int level) {
+      return entry(17, 4).putInt(level).array();
+    }
+
     static byte[] settings(boolean isStrict, List<Long> steps) {
       ByteBuffer entry =
           ByteBuffer.allocate(7 + 8 * steps.size())

@@ -51,7 +51,7 @@ final class Control implements MachineControl {
 
   Control(TypedMachine<?, ?> machine, Shapes shapes) {
     this.machine = machine;
-    this.settings = new RecordedSettings(shapes);
+    this.settings = new RecordedSettings(shapes, machine::usesFeatureLevel);
     this.gate = new ShapeGate(settings);
   }
 
@@ -79,6 +79,11 @@ final class Control implements MachineControl {
 
   void apply(Operation.Settings entry) throws IOException {
     settings.apply(entry, machine.table.rows);
+  }
+
+  void apply(Operation.Level entry) {
+    settings.apply(entry, machine.table.rows);
+    isNothingDue = false; // nextDeadline may depend on the level
   }
 
   /** Encodes as all members do, whatever their code: a result's size counts toward the limits. */

@@ -14,9 +14,12 @@ import org.jspecify.annotations.NullMarked;
  * @param isStrict whether strict mode is on, which the preset asks for. It is never turned off
  * @param schemaSteps the {@linkplain TypedMachine#schemaFingerprints fingerprints} of the schema
  *     that the members have agreed on
+ * @param featureLevel the feature level that the log has stated, for a machine that {@linkplain
+ *     TypedMachine#usesFeatureLevel uses it}; 0 below level 4. It never falls
  */
 @NullMarked
-public record GroupSettings(boolean isRecorded, boolean isStrict, List<Long> schemaSteps) {
+public record GroupSettings(
+    boolean isRecorded, boolean isStrict, List<Long> schemaSteps, int featureLevel) {
   /** The settings of a group that has recorded none. */
   public static final GroupSettings NONE = new GroupSettings(false, false, List.of());
 
@@ -25,6 +28,11 @@ public record GroupSettings(boolean isRecorded, boolean isStrict, List<Long> sch
     return member.machineControl().orElse(null) instanceof Control control
         ? control.settings.current()
         : NONE;
+  }
+
+  /** Settings without a recorded feature level. */
+  public GroupSettings(boolean isRecorded, boolean isStrict, List<Long> schemaSteps) {
+    this(isRecorded, isStrict, schemaSteps, 0);
   }
 
   /** Copies the list. */

@@ -114,6 +114,9 @@ sealed interface Operation {
   record Settings(boolean isStrict, List<Long> schemaSteps, @Nullable Shapes shapes)
       implements Operation {}
 
+  /** States the group's feature level. Needs feature level 4. */
+  record Level(int level) implements Operation {}
+
   /** Has each replica hash its state, if it expects this check. Needs feature level 3. */
   record Check(long id) implements Operation {}
 
@@ -231,6 +234,9 @@ sealed interface Operation {
     } else if (operation instanceof Version raise) {
       out.writeByte(11);
       out.writeInt(raise.version());
+    } else if (operation instanceof Level level) {
+      out.writeByte(17);
+      out.writeInt(level.level());
     } else if (operation instanceof Settings settings) {
       out.writeByte(SETTINGS_KIND);
       out.writeBoolean(settings.isStrict());
@@ -277,6 +283,7 @@ sealed interface Operation {
           new Skip(
               in.readBoolean(), new SkipId(in.readLong(), in.readLong(), in.readLong()), rest(in));
       case OWNED_KIND -> readOwned(in);
+      case 17 -> new Level(in.readInt());
       default -> throw new IOException("unknown entry kind " + kind);
     };
   }

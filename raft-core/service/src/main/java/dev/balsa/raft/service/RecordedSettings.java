@@ -7,6 +7,7 @@ import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,9 @@ import org.slf4j.LoggerFactory;
 final class RecordedSettings implements MachineControl.Settings {
   private static final Logger LOG = LoggerFactory.getLogger(RecordedSettings.class);
   private static final byte[] ROW = {SessionRows.SETTINGS};
+  private static final byte[] LEVEL_ROW = {SessionRows.LEVEL};
 
+  private final BooleanSupplier usesLevel;
   private final Shapes ownShapes;
   private volatile List<Long> ownSchema = List.of();
   private volatile int version = 1;
@@ -45,7 +49,8 @@ final class RecordedSettings implements MachineControl.Settings {
 
   private volatile boolean hasState;
 
-  RecordedSettings(Shapes own) {
+  RecordedSettings(Shapes own, BooleanSupplier usesLevel) {
+    this.usesLevel = usesLevel;
     if (own.isRecordable()) {
       ownShapes = own;
     } else {
@@ -80,6 +85,28 @@ final class RecordedSettings implements MachineControl.Settings {
     } else {
       set((Operation.Settings) Operation.CODEC.decode(stored));
     }
+    byte[] level = rows.get(LEVEL_ROW);
+    setLevel(level == null ? 0 : ByteBuffer.wrap(level).getInt());
+  }
+
+  void apply(Operation.Level entry, SessionRows rows) {
+    setLevel(Math.max(current.featureLevel(), entry.level()));
+    rows.put(LEVEL_ROW, ByteBuffer.allocate(Integer.BYTES).putInt(current.featureLevel()).array());
+  }
+
+  private void setLevel(int level) {
+    GroupSettings now = current;
+    current = new GroupSettings(now.isRecorded(), now.isStrict(), now.schemaSteps(), level);
+  }
+
+  @Override
+  public boolean lacksFeatureLevel(int level) {
+    return current.featureLevel() < level && usesLevel.getAsBoolean();
+  }
+
+  @Override
+  public byte[] featureLevelEntry(int level) {
+    return Operation.CODEC.encode(new Operation.Level(level));
   }
 
   void apply(Operation.Settings entry, SessionRows rows) throws IOException {
@@ -96,7 +123,9 @@ final class RecordedSettings implements MachineControl.Settings {
     Shapes next = Objects.requireNonNullElse(settings.shapes(), Shapes.NONE);
     require(next);
     shapes = next;
-    current = new GroupSettings(true, settings.isStrict(), settings.schemaSteps());
+    current =
+        new GroupSettings(
+            true, settings.isStrict(), settings.schemaSteps(), current.featureLevel());
     compare();
   }
 

@@ -166,6 +166,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       control.apply(raise);
     } else if (operation instanceof Operation.Settings settings) {
       control.apply(settings);
+    } else if (operation instanceof Operation.Level level) {
+      control.apply(level);
     } else {
       return table.applyControl(operation, index);
     }
@@ -203,7 +205,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         throw e;
       }
       // A member of an earlier release would stop here, and could not read the stored rejection.
-      if (!groupSettings().isRecorded()) {
+      if (!groupSettings().isRecorded() && groupSettings().featureLevel() == 0) {
         throw new IllegalStateException(
             "apply has rejected the command, which needs the preset and feature level 3: " + e, e);
       }
@@ -231,6 +233,15 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   /** The group's replicated settings, as of the entry that is being applied. */
   protected final GroupSettings groupSettings() {
     return control.settings.current();
+  }
+
+  /**
+   * Whether the leader logs the group's feature level, from level 4 on, so that {@link
+   * GroupSettings#featureLevel} shows it. A base class for a database uses that to change its
+   * behavior at one log index. False by default. Must be constant; called on any thread.
+   */
+  protected boolean usesFeatureLevel() {
+    return false;
   }
 
   /**

@@ -49,7 +49,9 @@ final class Deployment {
       implements Versioned {
     final List<Object> applied = new ArrayList<>();
     final Codec<Object> commands;
+    final List<Integer> levels = new ArrayList<>();
     private final Release release;
+    private boolean usesLevel;
 
     @SuppressWarnings("unchecked")
     Service(Release release) {
@@ -66,6 +68,7 @@ final class Deployment {
     @Override
     protected String apply(Object command, long index) {
       applied.add(command);
+      levels.add(groupSettings().featureLevel());
       return groupSettings().isStrict() + " " + groupSettings().schemaSteps();
     }
 
@@ -76,6 +79,11 @@ final class Deployment {
 
     @Override
     protected void restoreState(String state) {}
+
+    @Override
+    protected boolean usesFeatureLevel() {
+      return usesLevel;
+    }
 
     @Override
     protected List<Long> schemaFingerprints() {
@@ -97,6 +105,7 @@ final class Deployment {
   private final Queue<Map.Entry<Long, Runnable>> delayed = new ArrayDeque<>();
   int level = RaftHost.supportedFeatureLevel();
   long millis;
+  boolean usesLevel;
 
   /** Runs group 1 with the release everywhere, until it is idle. */
   static Deployment of(Release release) {
@@ -124,6 +133,7 @@ final class Deployment {
       host.group(2, new Total.InMemory(), FOUNDERS);
       if (hasService) {
         machines.put(id, new Service(release));
+        machines.get(id).usesLevel = usesLevel;
         nodes.put(id, host.group(1, machines.get(id), FOUNDERS));
       }
       host.start();

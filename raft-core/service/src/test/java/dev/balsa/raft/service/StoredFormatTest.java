@@ -364,6 +364,19 @@ class StoredFormatTest {
   }
 
   @Test
+  void theFeatureLevelIsStoredInARowThatUsesNoSessionCapacity() throws IOException {
+    assertEntry(new Operation.Level(4), "01 11 00000004");
+
+    Alarm machine = new Alarm(directory.resolve("db"));
+    Log log = new Log(machine);
+    log.apply(new Operation.Level(4));
+    log.apply(new Operation.Settings(true, List.of(), null));
+    assertThat(machine.groupSettings()).isEqualTo(new GroupSettings(true, true, List.of(), 4));
+    assertThat(machine.committed.rows()).containsEntry("0a", hex("00000004"));
+    assertThat(machine.table.rows.bytes()).isZero();
+  }
+
+  @Test
   void timeAndVersionAreStoredWithTheDatabase() throws IOException {
     assertEntry(new Operation.Time(2, 3), "01 0a 0000000000000002 0000000000000003");
     assertEntry(new Operation.Version(3), "01 0b 00000003");

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.control.ApplyLag;
+import dev.balsa.raft.node.control.LevelRecorder;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.control.SettingsRecorder;
@@ -233,6 +234,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             checks,
             sleep,
             shapes,
+            settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
             settings == null
                 ? null
                 : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),

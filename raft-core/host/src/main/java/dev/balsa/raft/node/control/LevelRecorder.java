@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.message.Message;
+import dev.balsa.raft.message.Propose;
+import dev.balsa.raft.model.ProposeResult;
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * On the leader, logs the group's feature level as a command, because a state machine does not see
+ * configurations. The entry is appended before the next command, or when the group is idle.
+ *
+ * <p>It need not wait for the raise to commit: it follows the raise in this leader's log, so it is
+ * never applied without it.
+ *
+ * <p><b>Threads.</b> The loop's alone.
+ */
+@NullMarked
+public final class LevelRecorder implements GroupPart {
+  private static final int FIRST_LEVEL = 4;
+
+  private final GroupCore core;
+  private final MachineControl.Settings settings;
+  private final Runnable wake;
+  private long appendedTerm;
+  private int appendedLevel;
+  private boolean isDue;
+
+  public LevelRecorder(GroupCore core, MachineControl.Settings settings, Runnable wake) {
+    this.core = core;
+    this.settings = settings;
+    this.wake = wake;
+    core.beforeProposal(this::appendIfMissing);
+  }
+
+  @Override
+  public boolean intercept(Message message) {
+    if (message instanceof Propose) {
+      var unused = appendIfMissing(); // what makes the core refuse it also refuses the commands
+    }
+    return false;
+  }
+
+  @Override
+  public void onStatus(Status status) {
+    // An entry that is not applied yet may be the one that records the level.
+    isDue = status.appliedIndex() == status.last().index() && isMissing(status);
+  }
+
+  @Override
+  public void beforeTick() {
+    if (isDue) {
+      isDue = appendIfMissing() != null;
+    }
+  }
+
+  @Override
+  public long dueTick() {
+    return isDue ? EACH_TICK : NEVER;
+  }
+
+  private boolean isMissing(Status status) {
+    int level = status.membership().featureLevel();
+    return status.role() == RoleType.LEADER
+        && level >= FIRST_LEVEL
+        && settings.lacksFeatureLevel(level)
+        && (appendedTerm != status.hardState().term() || appendedLevel < level);
+  }
+
+  private @Nullable Refusal appendIfMissing() {
+    if (!settings.lacksFeatureLevel(HostSettings.FEATURE_LEVEL) || !isMissing(core.status())) {
+      return null;
+    }
+    Status status = core.status();
+    int level = status.membership().featureLevel();
+    wake.run();
+    ProposeResult result = core.proposeUnchecked(List.of(settings.featureLevelEntry(level)));
+    if (result.isAccepted()) {
+      appendedTerm = status.hardState().term();
+      appendedLevel = level;
+    }
+    return result.refusal();
+  }
+}
