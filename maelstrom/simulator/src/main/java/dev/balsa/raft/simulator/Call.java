@@ -76,8 +76,8 @@ public final class Call<M, R, I, O> {
    *
    * @param input what is asked for, as the model's input
    * @param attempt starts the request. Its future may fail with {@code RefusedException} or {@code
-   *     RejectedException} if it had no effect, or with {@code OutcomeUnknownException}; any other
-   *     failure fails the seed
+   *     OutcomeUnknownException}, or with {@code RejectedException}, which is its result if the
+   *     state machine threw it; any other failure fails the seed
    */
   public static <M, R, I, O> Call<M, R, I, O> request(
       I input, Function<Replica<M, R>, CompletableFuture<? extends O>> attempt) {

@@ -287,6 +287,15 @@ public final class Faults {
     return with(mix.with(100, Feature.REPAIR));
   }
 
+  /** With the preset in every seed. It includes repair, which assumes that disks do not lie. */
+  Faults withPreset() {
+    Predicate<FaultKind> fits = kind -> !kind.isUndetectable();
+    Plan fitting = (seed, nanos) -> plan.draw(seed, nanos).filter(one -> fits.test(one.kind()));
+    Mix preset = mix.with(100, Feature.PRESET);
+    return new Faults(
+        enabled.and(fits), fitting, mustRecover, preset, playsOperator, withoutPreVote, focus);
+  }
+
   private Faults with(Mix features) {
     return new Faults(enabled, plan, mustRecover, features, playsOperator, withoutPreVote, focus);
   }

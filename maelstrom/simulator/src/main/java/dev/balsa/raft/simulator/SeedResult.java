@@ -25,7 +25,7 @@ import java.util.TreeSet;
  * @param traceHash 16 hex digits over every event: equal for equal runs
  * @param events how many events there were
  * @param virtualNanos how long the world existed
- * @param acknowledged proposals that succeeded
+ * @param acknowledged proposals that got their result, which may be a rejection
  * @param reads linearizable reads that were answered
  * @param refused operations that were refused for certain
  * @param unknown operations of unknown outcome
@@ -36,6 +36,7 @@ import java.util.TreeSet;
  * @param strikes the harm that was planned, a line each, as {@link Faults#exactly} takes it
  * @param picture a page that shows what in the clients' history is wrong; null if there is none
  * @param lastEvents the last events, a line each
+ * @param uncheckedRejections see {@link SimulationReport#uncheckedRejections}
  */
 public record SeedResult(
     long seed,
@@ -53,7 +54,46 @@ public record SeedResult(
     SortedSet<String> marks,
     List<String> strikes,
     String picture,
-    String lastEvents) {
+    String lastEvents,
+    long uncheckedRejections) {
+
+  /** A result without unchecked rejections. */
+  public SeedResult(
+      long seed,
+      String violation,
+      String traceHash,
+      long events,
+      long virtualNanos,
+      long acknowledged,
+      long reads,
+      long refused,
+      long unknown,
+      long leaders,
+      long crashes,
+      SortedMap<String, Long> faults,
+      SortedSet<String> marks,
+      List<String> strikes,
+      String picture,
+      String lastEvents) {
+    this(
+        seed,
+        violation,
+        traceHash,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        strikes,
+        picture,
+        lastEvents,
+        0);
+  }
 
   public SeedResult {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
@@ -102,7 +142,8 @@ public record SeedResult(
         marks,
         nemesis.strikes().stream().map(Strike::toString).toList(),
         judgement.picture(),
-        world.trace().last(violation == null ? 0 : KEPT_LINES));
+        world.trace().last(violation == null ? 0 : KEPT_LINES),
+        judgement.uncheckedRejections());
   }
 
   /** Programs look the faults of a sharded run up by these names too. */
@@ -152,7 +193,8 @@ public record SeedResult(
         reached,
         strikes,
         picture,
-        violation == null ? lastEvents : timeline + "\n\n" + lastEvents);
+        violation == null ? lastEvents : timeline + "\n\n" + lastEvents,
+        uncheckedRejections);
   }
 
   private static SortedMap<String, Long> faults(Nemesis nemesis) {

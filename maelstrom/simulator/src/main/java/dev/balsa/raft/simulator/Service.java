@@ -54,7 +54,11 @@ public interface Service<M extends StateMachine<R>, R, I, O> {
    */
   Call<M, R, I, O> call(Chance chance, long client, long sequence);
 
-  /** What clients should be told. */
+  /**
+   * What clients should be told. Return a {@link RejectingModel} if the state machine rejects
+   * commands. With any other model, a rejection passes only where its step changes nothing, and
+   * counts in {@link SimulationReport#uncheckedRejections}.
+   */
   Model<?, I, O> model();
 
   /**

@@ -11,6 +11,7 @@ import dev.balsa.raft.checker.Operation;
 import dev.balsa.raft.checker.Recorder;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.check.Verdict.Violation;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
@@ -40,7 +41,7 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
 
   private final Service<M, R, I, O> service;
   private final Budget explanation;
-  private final Recorder<I, O> recorder = new Recorder<>();
+  private final Recorder<I, Object> recorder = new Recorder<>();
 
   /** What a command's bytes mean. */
   private final Map<ByteBuffer, I> inputs = new LinkedHashMap<>();
@@ -101,7 +102,7 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     private final long client;
     private final Call<M, R, I, O> call;
     private final ClientSession.Slot slot;
-    private Recorder<I, O>.Call noted;
+    private Recorder<I, Object>.Call noted;
     private int id;
 
     ServiceQuestion(long client, long sequence, Call<M, R, I, O> call) {
@@ -136,9 +137,8 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     }
 
     @Override
-    @SuppressWarnings("unchecked") // it is what request returned
     public void answered(long nanos, Object output) {
-      noted.ok(nanos, (O) output);
+      noted.ok(nanos, output);
     }
 
     @Override
@@ -160,10 +160,9 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     }
 
     @Override
-    @SuppressWarnings("unchecked") // it is what query returned
     public void read(long nanos, long index, Object answer) {
       indexes.set(id, index);
-      noted.ok(nanos, (O) answer);
+      noted.ok(nanos, answer);
     }
 
     @Override
@@ -187,8 +186,13 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     return judge(service.model(), commands);
   }
 
-  private <S> Judgement judge(Model<S, I, O> model, SortedMap<Long, byte[]> commands) {
-    History<I, O> history = recorder.history();
+  private <S> Judgement judge(Model<S, I, O> own, SortedMap<Long, byte[]> commands) {
+    History<I, Object> history = recorder.history();
+    long unchecked =
+        own instanceof RejectingModel
+            ? 0
+            : history.stream().filter(call -> call.output() instanceof Rejection).count();
+    Model<S, I, Object> model = new ResultModel<>(own, unchecked > 0);
     // What the service itself proposed is outside the model.
     SortedMap<Long, byte[]> known = new TreeMap<>(commands);
     known.values().removeIf(command -> !inputs.containsKey(ByteBuffer.wrap(command)));
@@ -201,12 +205,15 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     // The log is an order that explains the history, so nothing hangs on what a search without it
     // finds; but what it finds must be the same.
     Budget budget = isLogComparable && mismatch == null ? CONFIRMATION : explanation;
-    Linearizability.Report<S, I, O> report = Linearizability.check(model, history, budget);
+    Linearizability.Report<S, I, Object> report = Linearizability.check(model, history, budget);
     if (report.failure() == null) {
-      return new Judgement(mismatch, null, !isLogComparable && !report.undecided().isEmpty());
+      return new Judgement(
+          mismatch, null, !isLogComparable && !report.undecided().isEmpty(), unchecked);
     }
-    Violation violation = new Violation(Property.LINEARIZABILITY, report.failure().toString());
-    return new Judgement(violation, FailurePicture.html(report.failure()), false);
+    String hint =
+        unchecked == 0 ? "" : "if the rejections are right, predict them with a RejectingModel";
+    Violation violation = new Violation(Property.LINEARIZABILITY, report.failure() + hint);
+    return new Judgement(violation, FailurePicture.html(report.failure()), false, unchecked);
   }
 
   private List<I> log(SortedMap<Long, byte[]> commands) {
@@ -216,7 +223,7 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   }
 
   /** Raft's log has entries of its own between the commands, which the model knows nothing of. */
-  private Function<Operation<I, O>, LogReplay.Place> places(SortedMap<Long, byte[]> commands) {
+  private Function<Operation<I, Object>, LogReplay.Place> places(SortedMap<Long, byte[]> commands) {
     long[] known = commands.keySet().stream().mapToLong(Long::longValue).toArray();
     return operation -> {
       int found = Arrays.binarySearch(known, indexes.get(operation.id()));

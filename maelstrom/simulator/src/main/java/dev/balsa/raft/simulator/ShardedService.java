@@ -53,6 +53,8 @@ public interface ShardedService<C, R, M extends TypedMachine<C, R>> {
 
   /**
    * The specification of one shard. Each step first handles the deadlines up to {@link Input#now}.
+   * Return a {@link RejectingModel} if the state machine rejects commands. Any other model does not
+   * see rejected commands, which count in {@link SimulationReport#uncheckedRejections}.
    */
   Model<?, Input<C>, R> model();
 

@@ -7,7 +7,6 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
-import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.sharded.Release;
 import dev.balsa.raft.simulator.sharded.ShardedRun;
 import dev.balsa.raft.simulator.sharded.Specification;
@@ -32,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class ShardedSimulation<R> {
 
   private final Release<?, R, ?> release;
-  private final Specification<?, ?, R> specification;
+  private final Specification<?, ?> specification;
   private Release<?, R, ?> first;
   private Faults faults = Faults.shards();
   private int shards = 3;
@@ -40,8 +39,9 @@ public final class ShardedSimulation<R> {
   private long firstSeed = 1;
   private Duration duration = Duration.ofSeconds(20);
   private @Nullable Consumer<String> lines;
+  private boolean hasPreset;
 
-  private ShardedSimulation(Release<?, R, ?> release, Specification<?, ?, R> specification) {
+  private ShardedSimulation(Release<?, R, ?> release, Specification<?, ?> specification) {
     this.release = release;
     this.first = release;
     this.specification = specification;
@@ -53,8 +53,11 @@ public final class ShardedSimulation<R> {
     Specification.Inputs<ShardedService.Input<C>> inputs =
         (command, now, version) ->
             new ShardedService.Input<>(service.commands().decode(command), now, version);
+    var model = service.model();
     return new ShardedSimulation<>(
-        releaseOf(service), new Specification<>(service.model(), inputs));
+        releaseOf(service),
+        new Specification<>(
+            new ResultModel<>(model, false), model instanceof RejectingModel, inputs));
   }
 
   private static <C, R, M extends TypedMachine<C, R>> Release<C, R, M> releaseOf(
@@ -107,6 +110,12 @@ public final class ShardedSimulation<R> {
         !newFaults.playsOperator() && newFaults.focus().isEmpty(),
         "the operator and focused profiles have workloads of their own; use shards or mixed");
     faults = newFaults;
+    return this;
+  }
+
+  /** Runs every seed with the preset, as {@link Simulation#preset} does; off by default. */
+  public ShardedSimulation<R> preset() {
+    hasPreset = true;
     return this;
   }
 
@@ -172,6 +181,7 @@ public final class ShardedSimulation<R> {
 
   /** Runs one seed, and returns its result also if it violates a property. */
   public SeedResult run(long seed) {
+    Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
     SeededRandom chance = SeededRandom.ofSeed(seed);
     ShardedRun<R> run =
         new ShardedRun<>(chance, faults.settings(chance), first, release, specification);
@@ -194,7 +204,7 @@ public final class ShardedSimulation<R> {
     } catch (RuntimeException | AssertionError e) {
       cluster.verdict().violated(Property.NO_FAILURE, Verdict.describe(e));
     }
-    return SeedResult.of(seed, cluster, run.figures(), faults, nemesis, Judgement.NONE)
+    return SeedResult.of(seed, cluster, run.figures(), faults, nemesis, run.judgement())
         .with(run.events(), run.timeline());
   }
 }

@@ -72,6 +72,7 @@ public final class Simulation<R> {
   private Wiring wiring = Wiring.STRAIGHT;
   private Budget search = ServiceConversation.EXPLANATION;
   private Consumer<String> lines;
+  private boolean hasPreset;
 
   private Simulation(Supplier<? extends StateMachine<R>> machines) {
     this.machines = Objects.requireNonNull(machines, "machines");
@@ -123,6 +124,15 @@ public final class Simulation<R> {
   /** What goes wrong, {@link Faults#swarm} by default. */
   public Simulation<R> faults(Faults faults) {
     this.faults = Objects.requireNonNull(faults, "faults");
+    return this;
+  }
+
+  /**
+   * Runs every seed with the preset: strict mode, repair, and a state check every 3 s. Off by
+   * default. Lying disks and stray writes, which repair cannot detect, are then not injected.
+   */
+  public Simulation<R> preset() {
+    hasPreset = true;
     return this;
   }
 
@@ -215,6 +225,7 @@ public final class Simulation<R> {
 
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
+    Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
     SeededRandom chance = SeededRandom.ofSeed(seed);
     List<Strike> strikes = faults.draw(chance, duration.toNanos());
     Set<Feature> features = faults.settings(chance);

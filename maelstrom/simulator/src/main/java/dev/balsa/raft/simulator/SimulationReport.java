@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * @param vacuous in how many of them too little happened, see {@link SeedResult#isVacuous}
  * @param events how many events there were
  * @param virtualNanos how long the worlds existed, in all
- * @param acknowledged proposals that succeeded
+ * @param acknowledged proposals that got their result, which may be a rejection
  * @param reads linearizable reads that were answered
  * @param refused operations that were refused for certain
  * @param unknown operations of unknown outcome
@@ -27,6 +27,8 @@ import java.util.TreeMap;
  * @param crashes how often a member crashed
  * @param faults how many faults of each kind there were, apart from what befell single messages
  * @param marks in how many seeds each rare situation came about
+ * @param uncheckedRejections rejections that were not compared with a prediction, because the model
+ *     is not a {@link RejectingModel}
  */
 public record SimulationReport(
     long seeds,
@@ -40,7 +42,8 @@ public record SimulationReport(
     long leaders,
     long crashes,
     SortedMap<String, Long> faults,
-    SortedMap<String, Long> marks) {
+    SortedMap<String, Long> marks,
+    long uncheckedRejections) {
   /** No run yet. */
   public static final SimulationReport NONE =
       new SimulationReport(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, new TreeMap<>(), new TreeMap<>());
@@ -48,6 +51,36 @@ public record SimulationReport(
   public SimulationReport {
     faults = Collections.unmodifiableSortedMap(new TreeMap<>(faults));
     marks = Collections.unmodifiableSortedMap(new TreeMap<>(marks));
+  }
+
+  /** A report without unchecked rejections. */
+  public SimulationReport(
+      long seeds,
+      long vacuous,
+      long events,
+      long virtualNanos,
+      long acknowledged,
+      long reads,
+      long refused,
+      long unknown,
+      long leaders,
+      long crashes,
+      SortedMap<String, Long> faults,
+      SortedMap<String, Long> marks) {
+    this(
+        seeds,
+        vacuous,
+        events,
+        virtualNanos,
+        acknowledged,
+        reads,
+        refused,
+        unknown,
+        leaders,
+        crashes,
+        faults,
+        marks,
+        0);
   }
 
   /** The names of all rare situations that are looked for: those that the rules allow. */
@@ -145,7 +178,8 @@ public record SimulationReport(
         leaders + result.leaders(),
         crashes + result.crashes(),
         all,
-        reached);
+        reached,
+        uncheckedRejections + result.uncheckedRejections());
   }
 
   @Override
@@ -153,7 +187,7 @@ public record SimulationReport(
     return String.format(
         Locale.ROOT,
         "%,d seeds, %,d vacuous%s, %.2f virtual hours, %,d events: %,d acknowledged proposals, %,d"
-            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s%s",
+            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s%s%s",
         seeds,
         vacuous,
         undecided() == 0 ? "" : " (" + undecided() + " undecided: history not fully checked)",
@@ -166,6 +200,9 @@ public record SimulationReport(
         leaders,
         crashes,
         faults.values().stream().mapToLong(Long::longValue).sum(),
+        uncheckedRejections == 0
+            ? ""
+            : "; " + uncheckedRejections + " rejections not checked: use a RejectingModel",
         pairsThatNeverMet().isEmpty()
             ? ""
             : "; "

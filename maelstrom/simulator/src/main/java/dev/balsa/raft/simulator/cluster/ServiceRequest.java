@@ -6,6 +6,7 @@ import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Operations;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.time.Trace;
@@ -69,9 +70,10 @@ final class ServiceRequest<R> {
     long now = world.scheduler().now();
     Operations operations = world.checkers().operations();
     world.trace().note("end", member.id(), name + " " + Trace.outcome(output, failure));
-    if (failure == null) {
+    Rejection rejection = Rejection.of(failure);
+    if (failure == null || rejection != null) {
       operations.onRequestSucceeded();
-      question.answered(now, output);
+      question.answered(now, rejection == null ? output : rejection);
     } else if (failure instanceof OutcomeUnknownException) {
       operations.onRequestFailed(false);
       question.unknown(now);
@@ -88,7 +90,7 @@ final class ServiceRequest<R> {
               Property.OUTCOMES,
               name + " (" + question + ") ended with " + Verdict.describe(failure));
     }
-    then.ended(failure == null);
+    then.ended(failure == null || rejection != null);
   }
 
   /** The other reasons are bugs in a codec or in the choice of keys. */

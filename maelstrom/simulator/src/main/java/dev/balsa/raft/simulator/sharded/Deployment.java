@@ -70,7 +70,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   Fault turbulence = (cluster, random) -> null;
 
   Members founders = membersOf(LongStream.rangeClosed(1, REPLICAS));
-  private final Specification<?, ?, R> specification;
+  private final Specification<?, ?> specification;
   private final Map<Long, ShardChecker<?, ?, R>> checkers = new TreeMap<>();
   private final Map<Long, DeletionChecker> deletions = new TreeMap<>();
   private final List<DatabaseFiles> databases = new ArrayList<>();
@@ -81,7 +81,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
       Set<Feature> features,
       Release<?, R, ?> first,
       Release<?, R, ?> last,
-      Specification<?, ?, R> specification) {
+      Specification<?, ?> specification) {
     super(random, drawOptions(random.fork("settings"), features), features);
     var probe = first.machines().apply(1);
     this.untimedVersion = probe instanceof Timed ? 0 : first.version();

@@ -6,6 +6,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.ShardException;
+import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,6 +33,7 @@ final class ShardCallers<R> {
   long reads;
   long refused;
   long unknown;
+  long uncheckedRejections;
   int open;
   String lastFailure = "none";
 
@@ -156,14 +158,20 @@ final class ShardCallers<R> {
                 .withRetryTime(retryTime)
                 .proposeOnce(call.key, command),
         (applied, failure) -> {
-          if (failure != null) {
+          Rejection rejection = Rejection.of(failure);
+          if (rejection != null) {
+            checker.onAcknowledged(call, call.index, rejection);
+            uncheckedRejections += checker.checksRejections() ? 0 : 1;
+            acknowledged++;
+            done.run();
+          } else if (failure != null) {
             call.possibleAttempts -= failure instanceof OutcomeUnknownException ? 0 : 1;
             checker.checkNotRefused(call);
             retry.accept(failure);
           } else if (random.oneIn(20)) {
             retry.accept(new IOException("the reply was lost"));
           } else {
-            checker.onAcknowledged(call, applied);
+            checker.onAcknowledged(call, applied.index(), applied.value());
             acknowledged++;
             done.run();
           }

@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.service.FileImage;
 import java.util.ArrayList;
@@ -55,8 +56,8 @@ final class ShardChecker<S, I, R> {
 
   private final Deployment<R> world;
   private final long shard;
-  private final Specification<S, I, R> specification;
-  private final Model<S, I, R> model;
+  private final Specification<S, I> specification;
+  private final Model<S, I, Object> model;
   private final NavigableMap<Long, Logged> log = new TreeMap<>();
   private final Map<StateKey, Described> states = new LinkedHashMap<>();
 
@@ -65,7 +66,7 @@ final class ShardChecker<S, I, R> {
 
   private long latestMillis;
 
-  ShardChecker(Deployment<R> world, long shard, Specification<S, I, R> specification) {
+  ShardChecker(Deployment<R> world, long shard, Specification<S, I> specification) {
     this.world = world;
     this.shard = shard;
     this.specification = specification;
@@ -160,8 +161,12 @@ final class ShardChecker<S, I, R> {
     if (call != null && !result.isDuplicate()) {
       try {
         onExecuted(call, at, result.value());
-      } catch (RejectedException expected) {
-        // The session table did not run it, and the client gets this exception.
+      } catch (RejectedException e) {
+        // Otherwise the session table did not run it, or repeats an earlier rejection.
+        Rejection rejection = Rejection.of(e);
+        if (rejection != null && result.index() == at.index()) {
+          onExecuted(call, at, rejection);
+        }
       }
     }
   }
@@ -181,7 +186,7 @@ final class ShardChecker<S, I, R> {
     latestMillis = Math.max(latestMillis, at.millis());
   }
 
-  private void onExecuted(ClientCall call, Position at, R result) {
+  private void onExecuted(ClientCall call, Position at, Object result) {
     if (call.index != 0 && call.index != at.index()) {
       violated(Property.SESSIONS, at, "the command of index " + call.index + " runs again");
     }
@@ -217,13 +222,19 @@ final class ShardChecker<S, I, R> {
     }
   }
 
-  void onAcknowledged(ClientCall call, Applied<R> result) {
+  /** Whether rejections are compared with the model. Otherwise the model does not see them. */
+  boolean checksRejections() {
+    return specification.predictsRejections();
+  }
+
+  /** A client got this value or rejection as the result of the entry at {@code index}. */
+  void onAcknowledged(ClientCall call, long index, Object result) {
     Logged entry = log.get(call.index);
-    if (mayFork && result.index() > keptIndex) {
+    if (mayFork && index > keptIndex) {
       world.marks().on(Excuse.HISTORY_REWRITTEN);
       return;
     }
-    if (entry == null || call.index != result.index()) {
+    if (entry == null || call.index != index) {
       world
           .verdict()
           .violated(
@@ -232,14 +243,16 @@ final class ShardChecker<S, I, R> {
                   + shard
                   + ": a client got "
                   + result
+                  + " at index "
+                  + index
                   + ", but its command ran at index "
                   + call.index);
     } else {
-      onReply(call, entry.first(), result.value(), true);
+      onReply(call, entry.first(), result, true);
     }
   }
 
-  void onReply(ClientCall call, Position at, R result, boolean isWrite) {
+  void onReply(ClientCall call, Position at, Object result, boolean isWrite) {
     // A recovery during the call may have dropped what had been seen.
     if (at.index() < lastEntryUpTo(call.seenIndex)) {
       violated(
@@ -251,12 +264,15 @@ final class ShardChecker<S, I, R> {
     step(call, at, result, isWrite);
   }
 
-  private void step(ClientCall call, Position at, R result, boolean isWrite) {
+  private void step(ClientCall call, Position at, Object result, boolean isWrite) {
+    if (result instanceof Rejection && !checksRejections()) {
+      return;
+    }
     I input = specification.input(call.command, at.millis(), at.version());
     NavigableMap<Long, S> part = parts.computeIfAbsent(model.key(input), key -> new TreeMap<>());
     Map.Entry<Long, S> last = part.floorEntry(isWrite ? at.index() - 1 : at.index());
     S before = last == null ? model.initial() : last.getValue();
-    Model.Step<S, R> step = model.step(before, input);
+    Model.Step<S, Object> step = model.step(before, input);
     if (!model.accepts(input, step.output(), result)) {
       violated(
           Property.MODEL,

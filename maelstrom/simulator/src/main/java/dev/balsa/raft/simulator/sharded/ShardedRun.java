@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Figures;
+import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ public final class ShardedRun<R> implements AutoCloseable {
       Set<Feature> features,
       Release<?, R, ?> first,
       Release<?, R, ?> last,
-      Specification<?, ?, R> specification) {
+      Specification<?, ?> specification) {
     this.world = new Deployment<>(random, features, first, last, specification);
     this.first = first;
     this.last = last;
@@ -62,6 +63,11 @@ public final class ShardedRun<R> implements AutoCloseable {
         clients.refused,
         clients.unknown,
         world.groups().leaders());
+  }
+
+  /** Results are checked as they come, so this has only the count of those that were not. */
+  public Judgement judgement() {
+    return new Judgement(null, null, false, clients.uncheckedRejections);
   }
 
   /** How often each {@link ShardEvent} that the run could have has happened. */

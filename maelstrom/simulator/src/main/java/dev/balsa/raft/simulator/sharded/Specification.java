@@ -9,7 +9,8 @@ import org.jspecify.annotations.NullMarked;
 
 /** The user's model of a shard, and how to build its inputs. */
 @NullMarked
-public record Specification<S, I, R>(Model<S, I, R> model, Inputs<I> inputs) {
+public record Specification<S, I>(
+    Model<S, I, Object> model, boolean predictsRejections, Inputs<I> inputs) {
   /** Builds the model's input from an encoded command. */
   public interface Inputs<I> {
     I of(byte[] command, Instant now, int version) throws IOException;

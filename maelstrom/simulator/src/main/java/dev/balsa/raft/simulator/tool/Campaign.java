@@ -98,7 +98,8 @@ final class Campaign {
             number(state, "leaders"),
             number(state, "crashes"),
             numbers(state, FAULT),
-            numbers(state, MARK));
+            numbers(state, MARK),
+            number(state, "uncheckedRejections"));
   }
 
   /** Resolves an alias in the first word, so that a campaign resumes under either name. */
@@ -145,6 +146,7 @@ final class Campaign {
     state.setProperty("unknown", Long.toString(report.unknown()));
     state.setProperty("leaders", Long.toString(report.leaders()));
     state.setProperty("crashes", Long.toString(report.crashes()));
+    state.setProperty("uncheckedRejections", Long.toString(report.uncheckedRejections()));
     report.faults().forEach((kind, count) -> state.setProperty(FAULT + kind, count.toString()));
     report.marks().forEach((mark, seeds) -> state.setProperty(MARK + mark, seeds.toString()));
     firstSeeds.forEach((mark, seed) -> state.setProperty(FIRST_SEED + mark, seed.toString()));

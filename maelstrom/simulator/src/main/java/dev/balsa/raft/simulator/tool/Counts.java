@@ -39,7 +39,7 @@ final class Counts {
         Locale.ROOT,
         "seeds %d, violations 0, vacuous %d, undecided %d, virtual hours %.2f, CPU hours %.2f"
             + " (%.2f seeds/s, %.0f virtual s/s); acknowledged %d, reads %d, unknown %d, refused %d, leaders %d,"
-            + " crashes %d; marks reached %d of %d; faults: %s%s%s",
+            + " crashes %d; marks reached %d of %d; faults: %s%s%s%s",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -59,7 +59,10 @@ final class Counts {
         report.faultsWithoutEffect().isEmpty()
             ? ""
             : "; never took effect: " + String.join(", ", report.faultsWithoutEffect()),
-        excuses(false, "\n"));
+        excuses(false, "\n"),
+        report.uncheckedRejections() == 0
+            ? ""
+            : "\nrejections not checked: " + report.uncheckedRejections());
   }
 
   /**
@@ -78,7 +81,7 @@ final class Counts {
         Locale.ROOT,
         "{\"seeds\":%d,\"violations\":0,\"vacuous\":%d,\"undecided\":%d,\"virtualSeconds\":%.3f,"
             + "\"cpuSeconds\":%.3f,\"events\":%d,\"acknowledged\":%d,\"reads\":%d,\"unknown\":%d,"
-            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faultsWithoutEffect\":[%s],\"excused\":%s,\"faults\":%s}",
+            + "\"refused\":%d,\"leaders\":%d,\"crashes\":%d,\"marksReached\":%d,\"marks\":%d,\"faultsWithoutEffect\":[%s],\"uncheckedRejections\":%d,\"excused\":%s,\"faults\":%s}",
         report.seeds(),
         report.vacuous(),
         report.undecided(),
@@ -96,6 +99,7 @@ final class Counts {
         report.faultsWithoutEffect().stream()
             .map(kind -> "\"" + kind + "\"")
             .collect(Collectors.joining(",")),
+        report.uncheckedRejections(),
         json(report.excused()),
         json(report.faults()));
   }

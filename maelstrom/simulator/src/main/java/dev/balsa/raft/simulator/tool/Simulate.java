@@ -111,6 +111,9 @@ public final class Simulate implements Callable<Integer> {
       description = "Where CLASS and what it needs are: directories and jars, as java -cp has it.")
   private String classPath;
 
+  @Option(names = "--preset", description = "Run CLASS with the preset in every seed.")
+  private boolean preset;
+
   @Option(names = "--hashes", description = "Print the trace hash of each of --seeds.")
   private boolean hashes;
 
@@ -217,12 +220,15 @@ public final class Simulate implements Callable<Integer> {
     try {
       profiles =
           profileName.equals(EACH_IN_TURN) ? Profile.all() : List.of(Profile.named(profileName));
-      subject = className == null ? null : UserCode.load(classPath, className);
+      subject = className == null ? null : UserCode.load(classPath, className, preset);
     } catch (IllegalArgumentException e) {
       throw misuse(e.getMessage());
     }
     if (subject != null && profiles.stream().allMatch(each -> each.faults().playsOperator())) {
       throw misuse("the operator profiles run a state machine of their own; omit --state-machine");
+    }
+    if (preset && subject == null) {
+      throw misuse("--preset needs --state-machine; the profile mixed draws it by itself");
     }
     boolean isSharded = subject != null && subject.isSharded();
     if (isSharded
@@ -358,7 +364,9 @@ public final class Simulate implements Callable<Integer> {
 
   private String subjectOptions() {
     String where = classPath.isEmpty() ? "" : " --classpath '" + classPath + "'";
-    return subject == null ? "" : where + " --state-machine " + className;
+    return subject == null
+        ? ""
+        : where + " --state-machine " + className + (preset ? " --preset" : "");
   }
 
   // ---------------------------------------------------------------- many seeds

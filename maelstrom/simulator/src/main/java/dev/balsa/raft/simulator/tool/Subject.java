@@ -80,6 +80,10 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
 
   /** The simulation as source code, without its duration and faults. */
   String source() {
+    return factorySource() + (user != null && user.hasPreset ? ".preset()" : "");
+  }
+
+  private String factorySource() {
     if (!isSharded()) {
       String service = user == null ? Simulate.builtIn(profile, seed).source() : user.source();
       return "Simulation.of(" + service + ")\n            .members(" + profile.members() + ")";

@@ -23,9 +23,11 @@ import java.util.List;
  * StateMachine} alone. It has a constructor without parameters, and need not be public.
  */
 final class UserCode {
+  final boolean hasPreset;
   private final Constructor<?> constructor;
 
-  private UserCode(Constructor<?> constructor) {
+  private UserCode(Constructor<?> constructor, boolean hasPreset) {
+    this.hasPreset = hasPreset;
     this.constructor = constructor;
   }
 
@@ -35,7 +37,7 @@ final class UserCode {
    * @param classPath as {@code java -cp} takes it; empty for what this program itself runs from
    * @throws IllegalArgumentException if there is no such class, or it is none of these
    */
-  static UserCode load(String classPath, String className) throws IOException {
+  static UserCode load(String classPath, String className, boolean hasPreset) throws IOException {
     // Never closed: its classes are loaded as the simulation goes on.
     ClassLoader loader = new URLClassLoader(urls(classPath), UserCode.class.getClassLoader());
     try {
@@ -54,7 +56,7 @@ final class UserCode {
       }
       Constructor<?> constructor = found.getDeclaredConstructor();
       constructor.setAccessible(true);
-      return new UserCode(constructor);
+      return new UserCode(constructor, hasPreset);
     } catch (ClassNotFoundException e) {
       throw new IllegalArgumentException("there is no class " + className + "; see --classpath", e);
     } catch (NoSuchMethodException e) {
@@ -84,9 +86,11 @@ final class UserCode {
   /** A simulation of it. A state machine alone is given commands of a few bytes, each another. */
   @SuppressWarnings("unchecked") // what it works with is between the class and itself
   Simulation<Object> simulation() {
-    return isService()
-        ? Simulation.of((Service<StateMachine<Object>, Object, Object, Object>) make())
-        : Simulation.of(() -> (StateMachine<Object>) make());
+    Simulation<Object> simulation =
+        isService()
+            ? Simulation.of((Service<StateMachine<Object>, Object, Object, Object>) make())
+            : Simulation.of(() -> (StateMachine<Object>) make());
+    return hasPreset ? simulation.preset() : simulation;
   }
 
   boolean isSharded() {
@@ -94,7 +98,8 @@ final class UserCode {
   }
 
   ShardedSimulation<?> sharded() {
-    return ShardedSimulation.of((ShardedService<?, ?, ?>) make());
+    ShardedSimulation<?> simulation = ShardedSimulation.of((ShardedService<?, ?, ?>) make());
+    return hasPreset ? simulation.preset() : simulation;
   }
 
   private boolean isService() {
