@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 
 /**
  * The user's service in one process, from a start to a crash.
@@ -210,6 +211,7 @@ final class MemberRun<R> extends Program {
    * with null if the state machine gave no such result.
    */
   CompletableFuture<Indexed<R>> propose(byte[] command, boolean mayFence) {
+    LongPredicate isCommand = index -> world.checkers().machines().isCommand(index, command);
     LeaderCallbacks leadership = process().leadership(Observed.GROUP);
     if (mayFence && leadership.hasLed()) {
       // A fenced proposal does not report its index, so its command is looked up.
@@ -218,11 +220,11 @@ final class MemberRun<R> extends Program {
           term ->
               map(
                   node.proposeAsLeader(term, command),
-                  result -> machine.takeResult(from, Long.MAX_VALUE, command, result)));
+                  result -> machine.takeResult(from, Long.MAX_VALUE, isCommand, result)));
     }
     return map(
         node.proposeIndexed(command),
-        at -> machine.takeResult(at.index(), at.index(), command, at.result()));
+        at -> machine.takeResult(at.index(), at.index(), isCommand, at.result()));
   }
 
   /** Not thenApply, which would wrap each refusal in another exception. */

@@ -36,7 +36,7 @@ import java.util.function.Predicate;
  *
  * @param <R> the results of the user's state machine
  */
-public final class SimulatedMember<R> extends Machine implements MemberMachine.Owner {
+public final class SimulatedMember<R> extends Machine {
   private final boolean isFounder;
   private final World<R> world;
   private final MemberMachine<R> machines;

@@ -3,6 +3,9 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
 import dev.balsa.raft.simulator.service.FileImage;
@@ -19,23 +22,28 @@ public final class DatabaseFaults {
   private DatabaseFaults() {}
 
   /** Kills a member in the middle of its next batch. */
-  public static @Nullable Runnable crashInApply(World<?> world, SeededRandom chance) {
-    return crashIn(Step.APPLY, List.of(world.anyMember(chance)));
+  public static @Nullable Runnable crashInApply(Cluster<?> world, SeededRandom chance) {
+    return crashIn(world, Step.APPLY, List.of(world.anyMember(chance)));
   }
 
   /** Kills members in the middle of their next flush, checkpoint or installation. */
-  public static @Nullable Runnable crashInMaintenance(World<?> world, SeededRandom chance) {
+  public static @Nullable Runnable crashInMaintenance(Cluster<?> world, SeededRandom chance) {
     Step step = List.of(Step.FLUSH, Step.CHECKPOINT, Step.INSTALL).get(chance.below(3));
-    // These calls are rare, and it is not known which member makes the next one.
-    return crashIn(step, List.copyOf(world.members()));
+    // With one group these calls are rare, and it is not known which member makes the next one.
+    return crashIn(
+        world,
+        step,
+        world.has(Feature.SHARDS)
+            ? List.of(world.anyMember(chance))
+            : List.copyOf(world.members()));
   }
 
-  private static @Nullable Runnable crashIn(Step step, List<? extends SimulatedMember<?>> members) {
-    if (members.stream().noneMatch(member -> member.database().exists())) {
+  private static @Nullable Runnable crashIn(Cluster<?> world, Step step, List<Machine> members) {
+    if (world.databases().isEmpty()) {
       return null;
     }
-    members.forEach(member -> member.database().crashIn(step));
-    return () -> members.forEach(member -> member.database().crashIn(null));
+    members.forEach(member -> member.planned().fatalStep = step);
+    return () -> members.forEach(member -> member.planned().fatalStep = null);
   }
 
   /** A member's database is deleted, and its log stays. */

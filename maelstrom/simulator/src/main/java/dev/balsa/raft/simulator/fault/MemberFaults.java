@@ -5,7 +5,6 @@ import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
-import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
@@ -32,14 +31,13 @@ public final class MemberFaults {
   private MemberFaults() {}
 
   /** A state machine throws instead of applying its next commands: the member has to stop. */
-  public static Runnable applyError(World<?> world, SeededRandom chance) {
-    SimulatedMember<?> member = Victims.often(world, chance);
+  public static Runnable applyError(Cluster<?> world, SeededRandom chance) {
+    Machine member = Victims.often(world, chance);
     if (!member.isUp()) {
       return null;
     }
-    ObservedStateMachine<?> machine = member.machine();
-    machine.failNext(true);
-    return () -> machine.failNext(false);
+    member.planned().failsNextBatch = true;
+    return () -> member.planned().failsNextBatch = false;
   }
 
   /** What is left of what was not synced: in half of all crashes nothing. */

@@ -15,6 +15,8 @@ import dev.balsa.raft.simulator.network.Frame;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
 import dev.balsa.raft.simulator.network.TransportOwner;
+import dev.balsa.raft.simulator.service.MachineOwner;
+import dev.balsa.raft.simulator.service.PlannedFaults;
 import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.LogEngine;
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * or killed at any moment, also in the middle of a write. A subclass says what the process runs.
  */
 @NullMarked
-public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwner, DiskOwner {
+public abstract class Machine
+    implements SimulatedNetwork.Endpoint, TransportOwner, DiskOwner, MachineOwner {
   /** For {@link #slowApply}: longer than any run. */
   public static final long HANGS = 1L << 47;
 
@@ -48,6 +51,7 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
   private final SeededRandom chance;
   private final MemberClock clock;
   private final SimulatedDisk disk;
+  private final PlannedFaults planned = new PlannedFaults();
   private final ArrayDeque<Runnable> whilePaused = new ArrayDeque<>();
   private final ArrayDeque<Runnable> afterwards = new ArrayDeque<>();
 
@@ -135,6 +139,11 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
 
   public final SimulatedDisk disk() {
     return disk;
+  }
+
+  @Override
+  public final PlannedFaults planned() {
+    return planned;
   }
 
   /** The machine must be up. */
@@ -392,6 +401,7 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
     isPaused = false;
     whilePaused.clear();
     afterwards.clear();
+    planned.onCrashed();
     onCrashed(disk.crash(mode));
     cluster.onCrash();
     if (isSupervised()) {

@@ -85,7 +85,7 @@ public enum FaultKind {
   PAUSE(often(), briefly(), MemberFaults::pause),
   LEADER_PAUSE(often(), briefly(), MemberFaults::leaderPause),
   MAJORITY_PAUSE(seldom(), briefly(), MemberFaults::majorityPause),
-  APPLY_ERROR(seldom(), briefly(), service(MemberFaults::applyError)),
+  APPLY_ERROR(seldom(), briefly(), MemberFaults::applyError),
 
   // Clocks.
   CLOCK_DRIFT(seldom(), seconds(), ClockFaults::drift),
@@ -114,14 +114,8 @@ public enum FaultKind {
       service(DirectoryFaults::olderCopy).or(shards(ShardFaults::returningVolumes))),
 
   // Databases of durable state machines.
-  CRASH_IN_APPLY(
-      often(),
-      briefly(),
-      service(DatabaseFaults::crashInApply).or(shards(ShardFaults::crashInApply))),
-  CRASH_IN_MAINTENANCE(
-      seldom(),
-      seconds(),
-      service(DatabaseFaults::crashInMaintenance).or(shards(ShardFaults::crashInMaintenance))),
+  CRASH_IN_APPLY(often(), briefly(), DatabaseFaults::crashInApply),
+  CRASH_IN_MAINTENANCE(seldom(), seconds(), DatabaseFaults::crashInMaintenance),
   LOST_DATABASE(
       seldom(), moment(), service(DatabaseFaults::lost).or(shards(ShardFaults::lostDatabase))),
   OLDER_DATABASE(

@@ -29,7 +29,7 @@ public final class DatabaseFiles {
   /** Bounds the copies of the database in one fatal step. */
   private static final int MAX_OBSERVATIONS = 64;
 
-  private final SeededRandom chance;
+  final SeededRandom chance;
 
   /** Null until a durable state machine has been opened. */
   private @Nullable Path directory;
@@ -65,7 +65,7 @@ public final class DatabaseFiles {
   }
 
   /** Kills the process in the middle of the next such call; null to cancel. */
-  public void crashIn(@Nullable Step step) {
+  void crashIn(@Nullable Step step) {
     fatalStep = step;
   }
 

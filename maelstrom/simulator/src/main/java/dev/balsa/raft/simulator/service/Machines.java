@@ -19,7 +19,7 @@ public final class Machines<R> implements AutoCloseable {
   final Checkers checkers;
   final Scheduler scheduler;
   final Trace trace;
-  final StateComparison<R> states;
+  final StateComparison states = new StateComparison();
   final int digestEvery;
 
   private final Supplier<? extends StateMachine<R>> factory;
@@ -39,11 +39,10 @@ public final class Machines<R> implements AutoCloseable {
     this.checkers = checkers;
     this.scheduler = scheduler;
     this.trace = trace;
-    this.states = new StateComparison<>(service, checkers.verdict());
   }
 
   /** Adds a member, which has no state machine until it starts. */
-  public MemberMachine<R> add(MemberMachine.Owner owner, SeededRandom chance) {
+  public MemberMachine<R> add(MachineOwner owner, SeededRandom chance) {
     MemberMachine<R> member = new MemberMachine<>(this, owner, chance);
     members.add(member);
     return member;

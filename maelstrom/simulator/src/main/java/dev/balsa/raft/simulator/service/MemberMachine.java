@@ -1,51 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
-import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** One member's state machine through all its runs: created at each start, closed at each crash. */
+/**
+ * One member's state machine in a {@code Simulation}, through all its runs: created at each start,
+ * checked while it runs, closed at each crash.
+ */
 @NullMarked
-public final class MemberMachine<R> {
-  /** The member. */
-  public interface Owner {
-    Observed observed();
-
-    /** Runs the action after a delay, unless the member crashes first. */
-    void later(long delayNanos, Runnable action);
-
-    /** The member crashes at the end of the current event. */
-    void onPowerFailed();
-  }
-
-  final Machines<R> shared;
-  final Owner owner;
-  final SeededRandom chance;
-  private final DatabaseFiles database;
+public final class MemberMachine<R> extends MachineObserver<R> {
+  private final Machines<R> shared;
   private @Nullable ObservedStateMachine<R> current;
   private @Nullable Path directory;
 
-  MemberMachine(Machines<R> shared, Owner owner, SeededRandom chance) {
+  MemberMachine(Machines<R> shared, MachineOwner owner, SeededRandom chance) {
+    super(owner, shared.scheduler, shared.trace, new DatabaseFiles(chance));
     this.shared = shared;
-    this.owner = owner;
-    this.chance = chance;
-    this.database = new DatabaseFiles(chance);
   }
 
   /** The state machine for a new run. */
   public ObservedStateMachine<R> create() {
-    StateMachine<R> machine = shared.create();
-    if (machine instanceof DurableStateMachine<R> durable) {
+    current = wrap(shared.create());
+    if (current instanceof DurableStateMachine) {
       useDirectory();
-      current = new ObservedDurableMachine<>(durable, this);
-    } else {
-      current = new ObservedStateMachine<>(machine, this);
+    }
+    if (current.machineControl().filter(MachineControl::usesTime).isPresent()) {
+      // The leader proposes time entries.
+      shared.checkers.operations().allowOtherProposers();
     }
     return current;
   }
@@ -61,28 +52,129 @@ public final class MemberMachine<R> {
   }
 
   public DatabaseFiles database() {
-    return database;
+    return files;
   }
 
   /** Closes the state machine, unless that was done already. */
   public void close() {
     if (current != null) {
       current.closeOnce();
-      current = null;
     }
   }
 
   /** Closes the state machine, and takes from its files what the crash does. */
   public void crash(CrashMode mode) {
     close();
-    database.crash(mode);
+    files.crash(mode);
   }
 
   /** The member gets another disk while it is down; a database belongs to one log. */
   public void wipe() {
     if (directory != null) {
       FileImage.delete(directory);
-      database.onWiped();
+      files.onWiped();
     }
+  }
+
+  // ---------------------------------------------------------------- checks
+
+  private ObservedStateMachine<R> machine() {
+    return Objects.requireNonNull(current);
+  }
+
+  @Override
+  protected long lastCommandUpTo(long index) {
+    return shared.checkers.machines().lastCommandUpTo(index);
+  }
+
+  /** Members cut the log into batches differently, so all are cut at the same multiples. */
+  @Override
+  protected boolean comparesBetween(long index, long next) {
+    return index / shared.digestEvery != next / shared.digestEvery;
+  }
+
+  @Override
+  protected void compare() {
+    StateMachine<R> state = machine().delegate();
+    byte[] digest = shared.service.stateDigest(state);
+    String text = shared.service.describeState(state);
+    if (digest == null && text == null && state instanceof DurableStateMachine) {
+      violated(
+          Property.NO_FAILURE,
+          "is a DurableStateMachine, which has no snapshot to compare members by; simulate a"
+              + " Service that overrides describeState or stateDigest");
+      return;
+    }
+    shared
+        .states
+        .compare(machine(), owner.observed().toString(), "", digest, text)
+        .ifPresent(how -> shared.checkers.verdict().violated(Property.STATE_MACHINE_SAFETY, how));
+  }
+
+  @Override
+  protected void onApplied(long index, byte[] command) {
+    shared.checkers.onApplied(owner.observed(), index, command);
+  }
+
+  @Override
+  protected void afterBatch() {
+    try {
+      shared.service.checkInvariants(machine().delegate());
+    } catch (RuntimeException | AssertionError e) {
+      violated(
+          Property.INVARIANT,
+          "after index %s: %s\n  %s %s"
+              .formatted(
+                  machine().lastApplied(),
+                  Verdict.describe(e),
+                  owner.observed(),
+                  machine().origin()));
+    }
+  }
+
+  @Override
+  protected void afterReplacement() {
+    shared.checkers.onRestored(owner.observed(), machine().lastApplied());
+    afterBatch();
+  }
+
+  @Override
+  protected void beforeClose() {
+    files.beforeClose();
+  }
+
+  @Override
+  protected void violated(Property property, String what) {
+    shared.checkers.verdict().violated(property, owner.observed() + " " + what);
+  }
+
+  @Override
+  protected void onThrown(String call, Throwable failure) {
+    violated(Property.NO_FAILURE, "failed in " + call + ": " + Verdict.describe(failure));
+  }
+
+  @Override
+  protected void onOpenFailed(Path data, Exception failure) {
+    files.onOpening(data);
+    // An overwritten database is right to throw.
+    if (!files.isCorrupt()) {
+      onThrown("open", failure);
+    }
+  }
+
+  @Override
+  protected long onOpened(Path data, long index) {
+    onFlushReported(0);
+    return files.promised();
+  }
+
+  @Override
+  protected void onFlushReported(long index) {
+    shared.checkers.onFlushed(owner.observed(), index);
+  }
+
+  @Override
+  protected void onCaughtUp() {
+    files.onCaughtUp();
   }
 }

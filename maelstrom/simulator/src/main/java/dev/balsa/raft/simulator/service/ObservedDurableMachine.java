@@ -28,34 +28,38 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   private static final long FLUSH_TIMEOUT_SECONDS = 60;
 
   private final DurableStateMachine<R> machine;
-  private final MemberMachine<R> home;
   private final DatabaseFiles files;
   private final List<ObservedCheckpoint> unreleased = new ArrayList<>();
   private boolean isClosedByHost;
 
-  ObservedDurableMachine(DurableStateMachine<R> machine, MemberMachine<R> home) {
-    super(machine, home);
+  ObservedDurableMachine(DurableStateMachine<R> machine, MachineObserver<R> observer) {
+    super(machine, observer);
     this.machine = machine;
-    this.home = home;
-    this.files = home.database();
+    this.files = observer.files;
   }
 
   @Override
   public long open(MachineContext context) throws IOException {
-    files.onOpening(context.directory());
-    // An overwritten database is right to throw.
-    long index =
-        files.isCorrupt() ? machine.open(context) : call("open", () -> machine.open(context));
-    String how = "opened its database at index " + index + " after " + files.lastCrash();
-    shared.trace.note("open", member.id(), how);
-    if (index < files.promised()) {
-      violated(
-          Property.DURABILITY,
-          how + ", but flush or install had made index " + files.promised() + " durable");
+    long index;
+    try {
+      index = machine.open(context);
+    } catch (IOException | RuntimeException e) {
+      observer.onOpenFailed(context.directory(), e);
+      throw e;
     }
-    shared.checkers.onFlushed(member, 0);
-    onReplaced(lastCommandUpTo(index), how);
-    compare();
+    files.onOpening(context.directory());
+    long promised = observer.onOpened(context.directory(), index);
+    String how = "opened its database at index " + index + " after " + files.lastCrash();
+    note("open", how);
+    if (index < promised) {
+      observer.violated(
+          Property.DURABILITY,
+          how + ", but flush or install had made index " + promised + " durable");
+    }
+    onReplaced(
+        observer.lastCommandUpTo(index),
+        how,
+        "opening the database: the stored index does not fit the state, or a part is not stored");
     return index;
   }
 
@@ -64,7 +68,7 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     FileImage before = begin(Step.APPLY);
     super.apply(batch);
     end(Step.APPLY, before);
-    files.onCaughtUp();
+    observer.onCaughtUp();
   }
 
   @Override
@@ -94,13 +98,13 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
       return CompletableFuture.failedFuture(e);
     }
     end(Step.FLUSH, before);
-    files.onFlushed(files.now(), lastCommandUpTo(index));
+    onDurable(index);
     CompletableFuture<Long> reported = new CompletableFuture<>();
-    home.owner.later(
-        home.chance.logUniform(10_000, 200_000_000),
+    observer.owner.later(
+        files.chance.logUniform(10_000, 200_000_000),
         () -> {
-          shared.trace.note("flushed", member.id(), index, index);
-          shared.checkers.onFlushed(member, index);
+          note("flushed", "index " + index);
+          observer.onFlushReported(index);
           reported.complete(index);
         });
     return reported;
@@ -109,9 +113,11 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   @Override
   public Checkpoint checkpoint(Path directory) throws IOException {
     FileImage before = begin(Step.CHECKPOINT);
-    shared.trace.note("checkpoint", member.id(), lastApplied(), lastApplied());
+    note("checkpoint", "index " + lastApplied());
     ObservedCheckpoint checkpoint =
-        new ObservedCheckpoint(call("checkpoint", () -> machine.checkpoint(directory)));
+        new ObservedCheckpoint(
+            call("checkpoint", () -> machine.checkpoint(directory)),
+            observer.onCheckpoint(directory));
     unreleased.add(checkpoint);
     // The checkpoint's receiver must arrive at this state.
     compare();
@@ -128,23 +134,32 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   public void install(Path directory, long index) throws IOException {
     // First: the host records an installation even if it could not checkpoint the old database.
     files.onInstalling();
+    observer.onInstalling(directory);
     FileImage before = begin(Step.INSTALL);
-    shared.trace.note("install", member.id(), index, index);
+    note("install", "index " + index);
     run("install", () -> machine.install(directory, index));
     end(Step.INSTALL, before);
-    files.onFlushed(files.now(), lastCommandUpTo(index));
-    files.onCaughtUp();
-    shared.checkers.onFlushed(member, index);
-    onReplaced(lastCommandUpTo(index), "installed a checkpoint of index " + index);
-    compare();
+    onDurable(index);
+    observer.onCaughtUp();
+    observer.onFlushReported(index);
+    onReplaced(
+        observer.lastCommandUpTo(index),
+        "installed a checkpoint of index " + index,
+        "installing a checkpoint: install keeps a part of the old state, or the checkpoint lacks one");
+  }
+
+  private void onDurable(long index) {
+    long lastCommand = observer.lastCommandUpTo(index);
+    files.onFlushed(files.now(), lastCommand);
+    observer.onDurable(lastCommand);
   }
 
   @Override
   public void close() {
     if (isClosedByHost) {
-      violated(Property.BOUNDED_RESOURCES, "closes its state machine twice");
+      observer.violated(Property.BOUNDED_RESOURCES, "closes its state machine twice");
     } else if (!unreleased.isEmpty() && !files.isDead()) {
-      violated(
+      observer.violated(
           Property.BOUNDED_RESOURCES, "closes its state machine before it releases a checkpoint");
     }
     isClosedByHost = true;
@@ -154,7 +169,6 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   /** After a crash the host releases nothing, but native resources must not leak. */
   @Override
   void beforeClose() {
-    files.beforeClose();
     List.copyOf(unreleased).forEach(ObservedCheckpoint::release);
   }
 
@@ -165,27 +179,24 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
 
   /** Returns the files if the process is to die in this step, and otherwise null. */
   private @Nullable FileImage begin(Step step) {
-    if (files.isDead()) {
+    if (files.isDead() || !observer.owner.isRunning()) {
       throw new IllegalStateException("the simulated process is dead");
     }
+    files.crashIn(planned.fatalStep);
     return files.isFatal(step) ? files.beginFatal(machine) : null;
   }
 
   private void end(Step step, @Nullable FileImage before) {
     if (before != null) {
-      shared.trace.note("crash in", member.id(), step.name());
+      note("crash in", step.name());
       files.dieAfter(before);
-      home.owner.onPowerFailed();
+      observer.owner.onPowerFailed();
       throw new IllegalStateException("the simulated process dies in " + step);
     }
   }
 
-  private long lastCommandUpTo(long index) {
-    return shared.checkers.machines().lastCommandUpTo(index);
-  }
-
-  private void violated(Property property, String what) {
-    shared.checkers.verdict().violated(property, member + " " + what);
+  private void note(String what, String detail) {
+    observer.trace.note(what, observer.owner.observed().id(), detail);
   }
 
   private interface Action {
@@ -206,33 +217,36 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     try {
       return Objects.requireNonNull(action.call(), name + " returned null");
     } catch (Exception e) {
-      onThrown(name, e);
+      observer.onThrown(name, e);
       throw new IOException(e);
     }
   }
 
   private final class ObservedCheckpoint implements Checkpoint {
     private final Checkpoint checkpoint;
+    private final Runnable onWritten;
 
-    ObservedCheckpoint(Checkpoint checkpoint) {
+    ObservedCheckpoint(Checkpoint checkpoint, Runnable onWritten) {
       this.checkpoint = checkpoint;
+      this.onWritten = onWritten;
     }
 
     @Override
     public void write() throws IOException {
       run("Checkpoint.write", checkpoint::write);
+      onWritten.run();
     }
 
     @Override
     public void release() {
       if (!unreleased.remove(this)) {
-        violated(Property.BOUNDED_RESOURCES, "releases a checkpoint twice");
+        observer.violated(Property.BOUNDED_RESOURCES, "releases a checkpoint twice");
         return;
       }
       try {
         checkpoint.release();
       } catch (RuntimeException e) {
-        onThrown("Checkpoint.release", e);
+        observer.onThrown("Checkpoint.release", e);
       }
     }
   }

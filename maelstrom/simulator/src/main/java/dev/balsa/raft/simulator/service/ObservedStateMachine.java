@@ -2,9 +2,6 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.node.Indexed;
-import dev.balsa.raft.simulator.check.Observed;
-import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -13,19 +10,17 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 
 /**
- * The user's state machine, with what it applies and comes to be reported to the checkers.
- *
- * <p>States can only be compared at the same index, and members cut the log into batches
- * differently; so a batch is cut at every index that is a multiple of {@code digestEvery}.
+ * The user's state machine, as the host gets it in both simulations: reports what it applies and
+ * restores to a {@link MachineObserver}, and injects faults into its calls.
  */
 public class ObservedStateMachine<R> implements StateMachine<R> {
-  final Observed member;
-  final Machines<R> shared;
+  final MachineObserver<R> observer;
+  final PlannedFaults planned;
   private final StateMachine<R> delegate;
 
   /** The results that callers on this member wait for, by index. */
@@ -33,19 +28,18 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
 
   private long lastApplied;
   private Origin origin;
-  private boolean failsNext;
+
+  /** What to blame if the state differs; empty once a command has been applied to it. */
+  private String suspect = "";
+
   private boolean hasFailed;
   private boolean isClosed;
 
-  ObservedStateMachine(StateMachine<R> delegate, MemberMachine<R> home) {
+  ObservedStateMachine(StateMachine<R> delegate, MachineObserver<R> observer) {
     this.delegate = delegate;
-    this.member = home.owner.observed();
-    this.shared = home.shared;
-    this.origin = new Origin("started with an empty state", shared.scheduler.now());
-    if (delegate.machineControl().filter(MachineControl::usesTime).isPresent()) {
-      // The leader proposes time entries.
-      shared.checkers.operations().allowOtherProposers();
-    }
+    this.observer = observer;
+    this.planned = observer.owner.planned();
+    this.origin = new Origin("started with an empty state", observer.scheduler.now());
   }
 
   /** The index of the last command that the state contains; 0 if none. */
@@ -58,27 +52,30 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     return delegate;
   }
 
-  /** Lets the next batch fail before the user's state machine sees it, or takes that back. */
-  public void failNext(boolean fails) {
-    failsNext = fails;
+  public MachineObserver<R> observer() {
+    return observer;
   }
 
-  /** Whether it has thrown because it was told to. */
+  /** Whether it has thrown an injected failure. */
   public boolean hasFailed() {
     return hasFailed;
   }
 
+  public boolean isClosed() {
+    return isClosed;
+  }
+
   /** Compares the state with that of the other members at the same index. */
   public void compare() {
-    shared.states.compare(this);
+    observer.compare();
   }
 
   /**
    * Finds the first awaited command in a range of indexes that had this result; null if none did.
    */
-  public Indexed<R> takeResult(long from, long to, byte[] command, R result) {
+  public Indexed<R> takeResult(long from, long to, LongPredicate isCommand, R result) {
     for (long index : awaited.subMap(from, true, to, true).keySet()) {
-      if (awaited.get(index) == result && shared.checkers.machines().isCommand(index, command)) {
+      if (awaited.get(index) == result && isCommand.test(index)) {
         awaited.remove(index);
         return new Indexed<>(index, result);
       }
@@ -92,12 +89,16 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   /** The last start or restore, for a report. */
-  Origin origin() {
+  public Origin origin() {
     return origin;
   }
 
+  String suspect() {
+    return suspect;
+  }
+
   /** Formatted only when a check fails: every compared state has one. */
-  record Origin(String how, long nanos) {
+  public record Origin(String how, long nanos) {
     @Override
     public String toString() {
       return String.format(Locale.ROOT, "%s, at %.3f ms", how, nanos / 1e6);
@@ -105,41 +106,12 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   /** The whole state was replaced by the one after this command. */
-  void onReplaced(long lastCommand, String how) {
+  final void onReplaced(long lastCommand, String how, String newSuspect) {
     lastApplied = lastCommand;
-    origin = new Origin(how, shared.scheduler.now());
-    shared.checkers.onRestored(member, lastCommand);
-    checkInvariants();
-  }
-
-  private void checkInvariants() {
-    try {
-      shared.service.checkInvariants(delegate);
-    } catch (RuntimeException | AssertionError e) {
-      shared
-          .checkers
-          .verdict()
-          .violated(
-              Property.INVARIANT,
-              member
-                  + " after index "
-                  + lastApplied
-                  + ": "
-                  + Verdict.describe(e)
-                  + "\n  "
-                  + member
-                  + " "
-                  + origin());
-    }
-  }
-
-  /** The user's code threw where the host would only log it. */
-  void onThrown(String call, Throwable failure) {
-    shared
-        .checkers
-        .verdict()
-        .violated(
-            Property.NO_FAILURE, member + " failed in " + call + ": " + Verdict.describe(failure));
+    origin = new Origin(how, observer.scheduler.now());
+    suspect = newSuspect;
+    compare();
+    observer.afterReplacement();
   }
 
   void beforeClose() {}
@@ -154,32 +126,33 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     return delegate.machineControl();
   }
 
-  final void closeOnce() {
+  /** Closes the user's state machine, unless that was done already. */
+  public final void closeOnce() {
     if (isClosed) {
       return;
     }
     isClosed = true;
     AutoCloseable resource = delegate instanceof AutoCloseable closeable ? closeable : null;
     try (resource) {
+      observer.beforeClose();
       beforeClose();
     } catch (Exception | AssertionError e) {
-      onThrown("close", e);
+      observer.onThrown("close", e);
     }
   }
 
   @Override
   public void apply(Batch<R> batch) {
-    if (failsNext) {
-      failsNext = false;
+    if (planned.failsNextBatch) {
+      planned.failsNextBatch = false;
       hasFailed = true;
       throw new IllegalStateException("the state machine's own storage fails");
     }
     int begin = 0;
     while (begin < batch.size()) {
       int end = begin + 1;
-      // Between two commands may lie entries that only Raft needs, and one of them the multiple.
       while (end < batch.size()
-          && batch.index(end) / shared.digestEvery == batch.index(begin) / shared.digestEvery) {
+          && !observer.comparesBetween(batch.index(begin), batch.index(end))) {
         end++;
       }
       apply(batch, begin, end);
@@ -188,9 +161,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   }
 
   private void apply(Batch<R> batch, int begin, int end) {
-    boolean isNewStretch =
-        batch.index(begin) / shared.digestEvery != lastApplied / shared.digestEvery;
-    if (isNewStretch && lastApplied > 0) {
+    if (lastApplied > 0 && observer.comparesBetween(lastApplied, batch.index(begin))) {
       compare();
     }
     for (int i = begin; i < end; i++) {
@@ -198,16 +169,20 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
         awaited.put(batch.index(i), null);
       }
     }
-    delegate.apply(new Part<>(batch, begin, end, awaited, beginPart()));
+    suspect = "";
+    delegate.apply(new Part(batch, begin, end, beginPart()));
     for (int i = begin; i < end; i++) {
-      shared.checkers.onApplied(member, batch.index(i), batch.command(i));
+      observer.onApplied(batch.index(i), batch.command(i));
     }
     lastApplied = batch.index(end - 1);
-    checkInvariants();
+    observer.afterBatch();
   }
 
+  /** Adds the index, which {@link #restore} is not given. */
   @Override
   public Snapshot snapshot() {
+    // Each restore of the snapshot must arrive at this state.
+    compare();
     long index = lastApplied;
     Snapshot snapshot = delegate.snapshot();
     return new Snapshot() {
@@ -230,13 +205,26 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   public void restore(InputStream in) throws IOException {
     long index = new DataInputStream(in).readLong();
     delegate.restore(in);
-    onReplaced(index, "restored a snapshot of index " + index);
+    onReplaced(
+        index,
+        "restored a snapshot of index " + index,
+        "a restore: restoreState (or restore) forgets a field, or the snapshot lacks it");
   }
 
   /** A stretch of a batch. */
-  private record Part<R>(
-      Batch<R> whole, int begin, int end, Map<Long, R> awaited, Runnable crashPoint)
-      implements Batch<R> {
+  private final class Part implements Batch<R> {
+    private final Batch<R> whole;
+    private final int begin;
+    private final int end;
+    private final Runnable crashPoint;
+
+    Part(Batch<R> whole, int begin, int end, Runnable crashPoint) {
+      this.whole = whole;
+      this.begin = begin;
+      this.end = end;
+      this.crashPoint = crashPoint;
+    }
+
     @Override
     public int size() {
       return end - begin;
@@ -267,7 +255,10 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
 
     @Override
     public void result(int position, R result) {
-      awaited.replace(index(position), result);
+      long previous = lastApplied;
+      lastApplied = index(position);
+      observer.onResult(previous, whole.commandNoCopy(begin + position), result);
+      awaited.replace(lastApplied, result);
       whole.result(begin + position, result);
     }
   }

@@ -1,27 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
-import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.Digests;
 import dev.balsa.raft.simulator.time.Payloads;
-import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the states that members have after the same command, and explains a difference. */
 @NullMarked
-final class StateComparison<R> {
+public final class StateComparison {
   private static final int MAX_STATE_BYTES = 1 << 20;
 
   /** Past this, the oldest states keep only their digest. */
@@ -33,57 +32,77 @@ final class StateComparison<R> {
   private static final class State {
     final String member;
     final ObservedStateMachine.Origin origin;
+    final String suspect;
     long digest;
     byte @Nullable [] content;
     boolean isText;
 
-    State(ObservedStateMachine<?> machine) {
-      member = machine.member.toString();
-      origin = machine.origin();
+    State(String member, ObservedStateMachine<?> machine) {
+      this.member = member;
+      this.origin = machine.origin();
+      this.suspect = machine.suspect();
     }
   }
 
-  private final Conversation<R> service;
-  private final Verdict verdict;
-  private final TreeMap<Long, State> states = new TreeMap<>();
+  private record Key(long index, String format) {}
+
+  private final Map<Key, State> states = new LinkedHashMap<>();
   private final ArrayDeque<State> withContent = new ArrayDeque<>();
   private long keptBytes;
 
-  StateComparison(Conversation<R> service, Verdict verdict) {
-    this.service = service;
-    this.verdict = verdict;
-  }
-
-  /** Compares the machine's state with the first one seen at its index. */
-  void compare(ObservedStateMachine<R> machine) {
-    State state = read(machine);
-    State first = states.putIfAbsent(machine.lastApplied(), state);
+  /**
+   * Compares the machine's state with the first one seen at its index: by the digest, or else the
+   * text, or else the bytes of a snapshot.
+   *
+   * @param format only states of the same format are compared
+   * @return how they differ, if they do
+   */
+  public Optional<String> compare(
+      ObservedStateMachine<?> machine,
+      String member,
+      String format,
+      byte @Nullable [] digest,
+      @Nullable String text) {
+    State state = read(machine, member, digest, text);
+    State first = states.putIfAbsent(new Key(machine.lastApplied(), format), state);
     if (first == null) {
       keep(state);
-    } else if (first.digest != state.digest) {
-      // After a restart or a restore, a member can differ from its own earlier state.
-      boolean isSameMember = first.member.equals(state.member);
-      String one = first.member + (isSameMember ? " (earlier)" : "");
-      String other = state.member + (isSameMember ? " (now)" : "");
-      verdict.violated(
-          Property.STATE_MACHINE_SAFETY,
-          "%s and %s have different states after index %s\n  %s %s\n  %s %s\n%s"
-              .formatted(
-                  one,
-                  other,
-                  machine.lastApplied(),
-                  one,
-                  first.origin,
-                  other,
-                  state.origin,
-                  difference(one, first, other, state)));
     }
+    return first == null || first.digest == state.digest
+        ? Optional.empty()
+        : Optional.of(explain(machine.lastApplied(), first, state));
   }
 
-  private State read(ObservedStateMachine<R> machine) {
-    State state = new State(machine);
-    byte[] digest = service.stateDigest(machine.delegate());
-    String text = service.describeState(machine.delegate());
+  /** A recovery has dropped the entries after this index. */
+  public void forgetAfter(long index) {
+    states.keySet().removeIf(key -> key.index() > index);
+  }
+
+  private static String explain(long index, State first, State state) {
+    // After a restart or a restore, a member can differ from its own earlier state.
+    boolean isSameMember = first.member.equals(state.member);
+    String one = first.member + (isSameMember ? " (earlier)" : "");
+    String other = state.member + (isSameMember ? " (now)" : "");
+    String suspect = state.suspect.isEmpty() ? first.suspect : state.suspect;
+    return "%s and %s have different states after index %s%s\n  %s %s\n  %s %s\n%s"
+        .formatted(
+            one,
+            other,
+            index,
+            suspect.isEmpty() ? "" : ", right after " + suspect,
+            one,
+            first.origin,
+            other,
+            state.origin,
+            difference(one, first, other, state));
+  }
+
+  private static State read(
+      ObservedStateMachine<?> machine,
+      String member,
+      byte @Nullable [] digest,
+      @Nullable String text) {
+    State state = new State(member, machine);
     if (text != null) {
       byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
       state.digest = Digests.of(digest == null ? bytes : digest);
@@ -92,11 +111,6 @@ final class StateComparison<R> {
       state.isText = true;
     } else if (digest != null) {
       state.digest = Digests.of(digest);
-    } else if (machine.delegate() instanceof DurableStateMachine) {
-      verdict.violated(
-          Property.NO_FAILURE,
-          "a DurableStateMachine has no snapshot to compare members by; simulate a Service that"
-              + " overrides describeState or stateDigest");
     } else {
       ByteArrayOutputStream start = new ByteArrayOutputStream();
       StateMachine.Snapshot snapshot = machine.delegate().snapshot();

@@ -70,8 +70,8 @@ final class Convergence {
     for (ShardInfo shard : catalog) {
       if (shard.replicas().contains(process.id())) {
         wanted.add(shard.id());
-        CheckedMachine<?, ?> replica = process.machines.get(shard.id());
-        if (replica == null || replica.applied < replica.checker.lastKeptEntry()) {
+        ShardObserver<?, ?> replica = process.machines.get(shard.id());
+        if (replica == null || replica.applied() < replica.checker.lastKeptEntry()) {
           problems.add("shard " + shard.id() + " lags on host " + process.id());
         }
       }
@@ -92,8 +92,8 @@ final class Convergence {
       if (process == null) {
         continue;
       }
-      for (CheckedMachine<?, ?> replica : process.machines.values()) {
-        long deadline = replica.machineControl().orElseThrow().deadlineMillis();
+      for (ShardObserver<?, ?> replica : process.machines.values()) {
+        long deadline = replica.machine.machineControl().orElseThrow().deadlineMillis();
         if (deadline < millis && process.host().find(replica.shard).isPresent()) {
           replica.checker.violated(
               Property.LIVENESS,

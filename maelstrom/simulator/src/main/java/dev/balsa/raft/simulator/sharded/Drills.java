@@ -70,8 +70,10 @@ final class Drills {
       ShardProgram<?, ?, ?> program = host.program();
       if (program != null && !lost.contains(host.id())) {
         program.machines.values().stream()
-            .filter(replica -> !replica.isClosed && host.host().find(replica.shard).isPresent())
-            .forEach(replica -> replica.checker.keep(replica.applied));
+            .filter(
+                replica ->
+                    !replica.observed.isClosed() && host.host().find(replica.shard).isPresent())
+            .forEach(replica -> replica.checker.keep(replica.applied()));
       }
     }
   }

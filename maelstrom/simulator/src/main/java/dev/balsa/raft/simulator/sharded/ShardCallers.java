@@ -131,12 +131,9 @@ final class ShardCallers<R> {
     if (query.isPresent()) {
       process.<Answer<R>>call(
           () ->
-              process
-                  .shards()
-                  .read(
-                      call.shard,
-                      replica ->
-                          new Answer<>(replica.position(), query.get().apply(replica.machine))),
+              process.read(
+                  call.shard,
+                  replica -> new Answer<>(replica.position(), query.get().apply(replica.machine))),
           (answer, failure) -> {
             if (failure != null) {
               retry.accept(failure);

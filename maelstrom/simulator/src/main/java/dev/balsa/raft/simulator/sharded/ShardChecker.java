@@ -9,6 +9,8 @@ import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.service.FileImage;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.simulator.service.StateComparison;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -31,10 +33,6 @@ final class ShardChecker<S, I, R> {
   record Position(long host, long index, boolean isTimed, long millis, int version) {}
 
   private record Logged(int hash, Position first) {}
-
-  private record Described(long host, String text) {}
-
-  private record StateKey(long index, int release, int schema) {}
 
   /** The highest index that a reply has reflected. */
   long seenIndex;
@@ -59,7 +57,7 @@ final class ShardChecker<S, I, R> {
   private final Specification<S, I> specification;
   private final Model<S, I, Object> model;
   private final NavigableMap<Long, Logged> log = new TreeMap<>();
-  private final Map<StateKey, Described> states = new LinkedHashMap<>();
+  private final StateComparison states = new StateComparison();
 
   /** By the model's key, its state after each index. */
   private final Map<Object, NavigableMap<Long, S>> parts = new LinkedHashMap<>();
@@ -107,7 +105,7 @@ final class ShardChecker<S, I, R> {
     world.calls.stream()
         .filter(call -> call.shard == shard && call.index > index)
         .forEach(call -> call.index = 0);
-    states.keySet().removeIf(key -> key.index() > index);
+    states.forgetAfter(index);
     seenIndex = Math.min(seenIndex, lastEntryUpTo(index));
     latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
   }
@@ -285,27 +283,14 @@ final class ShardChecker<S, I, R> {
     }
   }
 
-  void onState(Position at, int release, int schema, String text, String when) {
+  void onState(Position at, ObservedStateMachine<?> machine, String format, String text) {
     if (isOutdated(at)) {
       world.marks().on(Excuse.OUTDATED_REPLAY);
       return;
     }
-    Described known =
-        states.putIfAbsent(
-            new StateKey(at.index(), release, schema), new Described(at.host(), text));
-    if (known != null && !known.text().equals(text)) {
-      violated(
-          Property.STATE_MACHINE_SAFETY,
-          at,
-          "the state "
-              + when
-              + " is\n"
-              + text
-              + "\nbut host "
-              + known.host()
-              + " had\n"
-              + known.text());
-    }
+    states
+        .compare(machine, "host " + at.host(), format, null, text)
+        .ifPresent(how -> violated(Property.STATE_MACHINE_SAFETY, at, how));
   }
 
   void violated(Property property, Position at, String detail) {

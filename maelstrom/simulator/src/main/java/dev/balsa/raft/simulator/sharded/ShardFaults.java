@@ -6,7 +6,6 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.fault.ClockFaults;
 import dev.balsa.raft.simulator.fault.Fault;
-import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -109,34 +108,6 @@ public final class ShardFaults {
   /** A shard of 1 to 5 replicas exists for a while, and is moved like the others. */
   public static Runnable oddSizedShard(Deployment<?> world, SeededRandom random) {
     return world.operator.createOddSized(random);
-  }
-
-  /** Kills a host in the middle of its next batch. */
-  public static @Nullable Runnable crashInApply(Deployment<?> world, SeededRandom random) {
-    return crashIn(world, random, DatabaseFiles.Step.APPLY);
-  }
-
-  /** Kills a host in the middle of its next flush, checkpoint or installation. */
-  public static @Nullable Runnable crashInMaintenance(Deployment<?> world, SeededRandom random) {
-    return crashIn(
-        world,
-        random,
-        Deployment.pick(
-            List.of(
-                DatabaseFiles.Step.FLUSH,
-                DatabaseFiles.Step.CHECKPOINT,
-                DatabaseFiles.Step.INSTALL),
-            random));
-  }
-
-  private static @Nullable Runnable crashIn(
-      Deployment<?> world, SeededRandom random, DatabaseFiles.Step step) {
-    ShardProgram<?, ?, ?> program = world.anyMember(random).program();
-    if (program == null || world.databases().isEmpty()) {
-      return null;
-    }
-    program.fatalStep = step;
-    return () -> program.fatalStep = null;
   }
 
   /** A leader of some group transfers its leadership. */

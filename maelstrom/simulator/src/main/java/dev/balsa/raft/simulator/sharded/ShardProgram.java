@@ -8,6 +8,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -17,8 +18,7 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Program;
-import dev.balsa.raft.simulator.service.DatabaseFiles;
-import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.util.Map;
@@ -29,6 +29,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -41,13 +42,10 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   final Release<C, R, M> release;
 
   /** The latest machine of each shard that has run here. */
-  final Map<Long, CheckedMachine<R, M>> machines = new TreeMap<>();
-
-  /** The process dies in the next such call of a database. */
-  DatabaseFiles.@Nullable Step fatalStep;
+  final Map<Long, ShardObserver<R, M>> machines = new TreeMap<>();
 
   private final Set<Long> reconfiguring = new TreeSet<>();
-  private @Nullable Shards<C, R, CheckedMachine<R, M>> shards;
+  private @Nullable Shards<C, R, ObservedStateMachine<Applied<R>>> shards;
 
   ShardProgram(
       HostProcess process, Deployment<R> world, Server<R> server, Release<C, R, M> release) {
@@ -65,7 +63,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
     return server.runs(process());
   }
 
-  Shards<C, R, CheckedMachine<R, M>> shards() {
+  Shards<C, R, ObservedStateMachine<Applied<R>>> shards() {
     return Objects.requireNonNull(shards);
   }
 
@@ -77,24 +75,26 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
   @Override
   protected void addGroups(RaftHost host) throws IOException {
     shards =
-        Shards.<C, R, CheckedMachine<R, M>>on(host, release.codec(), this::newMachine)
+        Shards.<C, R, ObservedStateMachine<Applied<R>>>on(host, release.codec(), this::newMachine)
             .founders(world.bootstrap())
             .supportedVersion(release.version())
             .clientAddress("http://host" + id())
             .start();
   }
 
-  private CheckedMachine<R, M> newMachine(long shard) {
-    M machine = release.machines().apply(shard);
-    CheckedMachine<R, M> checked =
-        machine instanceof DurableStateMachine<?> database
-            ? new CheckedDatabase<>(this, shard, machine, database)
-            : new CheckedMachine<>(this, shard, machine);
-    CheckedMachine<R, M> previous = machines.put(shard, checked);
+  private ObservedStateMachine<Applied<R>> newMachine(long shard) {
+    ShardObserver<R, M> replica = new ShardObserver<>(this, shard, release.machines().apply(shard));
+    ShardObserver<R, M> previous = machines.put(shard, replica);
     if (previous != null) {
-      previous.close();
+      previous.observed.closeOnce();
     }
-    return checked;
+    return replica.observed;
+  }
+
+  /** A linearizable read of this host's replica. */
+  @SuppressWarnings("unchecked") // every machine comes from newMachine
+  <T> CompletableFuture<T> read(long shard, Function<ShardObserver<R, M>, T> query) {
+    return shards().read(shard, machine -> query.apply((ShardObserver<R, M>) machine.observer()));
   }
 
   /**
@@ -196,8 +196,8 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
 
   @Override
   protected long lastApplied(long group) {
-    CheckedMachine<R, M> machine = machines.get(group);
-    return machine == null ? super.lastApplied(group) : machine.applied;
+    ShardObserver<R, M> machine = machines.get(group);
+    return machine == null ? super.lastApplied(group) : machine.applied();
   }
 
   @Override
@@ -219,7 +219,10 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
 
   @Override
   public void onGroupFailed(long group, Throwable cause) {
-    if (server.databases.behind.contains(group)) {
+    ShardObserver<R, M> replica = machines.get(group);
+    if (replica != null && replica.observed.hasFailed()) {
+      server.exit(); // the remedy for an injected failure
+    } else if (server.databases.behind.contains(group)) {
       // Shards does not restart a replica that has failed after its start.
       world.marks().on(Excuse.REPLICA_RESTARTED);
       server.exit();
