@@ -52,7 +52,7 @@ class GroupSettingsTest {
     group.level = 3;
     IDS.forEach(id -> group.deploy(id, STRICT));
     assertThat(group.onEach(GroupSettings::of)).containsOnly(GroupSettings.NONE);
-    group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
+    group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(3));
     group.run(300);
     assertThat(group.onEach(GroupSettings::of)).containsOnly(RECORDED);
   }

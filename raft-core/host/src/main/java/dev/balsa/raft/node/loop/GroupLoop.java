@@ -44,6 +44,7 @@ import dev.balsa.raft.node.reconfig.NewGroupCheck;
 import dev.balsa.raft.node.reconfig.SelfRemoval;
 import dev.balsa.raft.node.reconfig.WaitReport;
 import dev.balsa.raft.node.repair.GroupRepair;
+import dev.balsa.raft.node.repair.LogTailCheck;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.ReplaceAsk;
 import dev.balsa.raft.node.request.Request;
@@ -216,6 +217,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         new PartTable(
             new GroupFounding(context, peers, core, health.id()),
             retries,
+            new LogTailCheck(context, this, core, this::deliver),
             repair,
             snapshots.trimmer(),
             snapshots.trimmer().catchUps(),

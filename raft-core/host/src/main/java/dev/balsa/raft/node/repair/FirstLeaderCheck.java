@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares the last command that was committed before this start with the first leader's. A quorum
  * that was restored from backups elects the same terms again, so Log Matching would accept its
- * entries after different ones.
+ * entries after different ones. From feature level 4, {@link LogTailCheck} takes its place.
  *
  * <p><b>Threads.</b> The loop's; the fetch worker reads the entry and receives the answer.
  */
@@ -40,7 +40,9 @@ final class FirstLeaderCheck {
     this.group = group;
     this.core = core;
     this.reports = reports;
-    this.index = core.status().hardState().commit();
+    Status status = core.status();
+    boolean isNeeded = status.membership().featureLevel() < LogTailCheck.FEATURE_LEVEL;
+    this.index = isNeeded ? status.hardState().commit() : 0;
   }
 
   void onMessage(Message message) {
