@@ -98,6 +98,8 @@ class HostRaceTest {
   @Test
   void noLoopAnswersBeforeTheStartIsAnnounced() throws Exception {
     TestCluster cluster = new TestCluster(3, 2, options -> options.loops(2).sleepAfterTicks(0));
+    // At this level a member answers its first heartbeat at once, without comparing logs first.
+    cluster.all().forEach(member -> member.transport.reportFeatureLevel(3));
     cluster.tickUntil(() -> cluster.all().stream().anyMatch(member -> member.leads(2)));
     settled(cluster);
     TestMember member =
