@@ -98,8 +98,6 @@ class HostRaceTest {
   @Test
   void noLoopAnswersBeforeTheStartIsAnnounced() throws Exception {
     TestCluster cluster = new TestCluster(3, 2, options -> options.loops(2).sleepAfterTicks(0));
-    // At this level a member answers its first heartbeat at once, without comparing logs first.
-    cluster.all().forEach(member -> member.transport.reportFeatureLevel(3));
     cluster.tickUntil(() -> cluster.all().stream().anyMatch(member -> member.leads(2)));
     settled(cluster);
     TestMember member =
@@ -108,8 +106,12 @@ class HostRaceTest {
     cluster.start(member.id);
     cluster.settle();
     String second = member.host.agents().get(1).name();
-    member.held.addAll(List.of("loop", second));
+    // Each group answers its first heartbeat once the fetch worker has read the end of its log.
+    member.held.add("fetch");
     cluster.tick(1);
+    member.held.addAll(List.of("loop", second));
+    member.held.remove("fetch");
+    cluster.settle();
     List<MessageType> sent =
         recordSends(
             member,
