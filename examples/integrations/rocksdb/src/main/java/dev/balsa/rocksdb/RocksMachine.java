@@ -112,20 +112,23 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /** Adds a value to the current batch. Only for {@code apply} and {@code onTime}. */
   protected final void put(byte[] key, byte[] value) throws RocksDBException {
-    beforeWrite();
+    beforeWrite(key, value);
     pending.put(prefixed(DATA, key), value);
   }
 
   /** Deletes a key, which need not exist. Only for {@code apply} and {@code onTime}. */
   protected final void delete(byte[] key) throws RocksDBException {
-    beforeWrite();
+    beforeWrite(key);
     pending.delete(prefixed(DATA, key));
   }
 
-  private void beforeWrite() {
+  private void beforeWrite(byte[]... parts) {
     requireOpen();
     if (!isStateChangeInProgress()) {
       onWriteInRead();
+    }
+    if (failure == null) { // apply may react to a storage error, which a replay will not meet
+      recordWriteForReplay((Object[]) parts);
     }
     if (!hasSavePoint) {
       pending.setSavePoint();

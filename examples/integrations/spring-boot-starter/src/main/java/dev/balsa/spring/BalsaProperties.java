@@ -197,6 +197,8 @@ record BalsaProperties(
    * @param repair Whether to repair corrupt or lost storage from peers instead of stopping; on with
    *     the preset.
    * @param stateCheckInterval How often replicas are compared; 0 for never, or 6h with the preset.
+   * @param automaticSkipsPerMinute How many commands for which apply has thrown on every member a
+   *     group may skip by itself in any minute; 0 to halt instead.
    */
   record Node(
       @DefaultValue("100ms") Duration tick,
@@ -217,7 +219,8 @@ record BalsaProperties(
       @DefaultValue("true") boolean balanceLeaders,
       @DefaultValue("0B") DataSize checkpointBytesPerSecond,
       @Nullable Boolean repair,
-      @Nullable Duration stateCheckInterval) {
+      @Nullable Duration stateCheckInterval,
+      @DefaultValue("0") int automaticSkipsPerMinute) {
     /** A property that is set overrides the preset. */
     NodeOptions toOptions(boolean isPreset) {
       NodeOptions.Builder options =
@@ -241,6 +244,7 @@ record BalsaProperties(
           .loops(loops)
           .sleepAfterTicks(sleepAfterTicks)
           .balanceLeaders(balanceLeaders)
+          .automaticSkipsPerMinute(automaticSkipsPerMinute)
           .checkpointBytesPerSecond(checkpointBytesPerSecond.toBytes())
           .build();
     }

@@ -184,6 +184,9 @@ public final class HostMetrics {
   /** Bytes hashed for state checks. */
   public final Counter stateCheckBytes;
 
+  /** Commands skipped here under {@link NodeOptions#automaticSkipsPerMinute()}. */
+  public final Counter automaticSkips;
+
   /** Bytes of snapshots written here. */
   public final Counter snapshotBytesWritten;
 
@@ -261,6 +264,7 @@ public final class HostMetrics {
     bytesScrubbed = new Counter(meters.bytesScrubbed);
     stateChecks = new Counter(meters.stateChecks);
     stateCheckBytes = new Counter(meters.stateCheckBytes);
+    automaticSkips = new Counter(meters.automaticSkips);
     snapshotBytesWritten = new Counter(meters.snapshotBytesWritten);
     checkpointsMade = new Counter(meters.checkpointsMade);
     checkpointBytesSent = new Counter(meters.checkpointBytesSent);

@@ -79,6 +79,10 @@ import java.util.Objects;
  *     replicated strict mode. Default false; see {@link Builder#preset}
  * @param stateCheckInterval how often the leader of a typed group has its replicas compared, at
  *     most 365 days; zero for never. Default zero
+ * @param automaticSkipsPerMinute how many commands a typed group may skip by itself in any minute,
+ *     when {@code apply} has thrown for them on every member; 0 to 1,000. Needs feature level 4,
+ *     and must be set on all members. Default 0, with which the group halts; see {@code
+ *     docs/halted-groups.md}
  */
 public record NodeOptions(
     Duration tick,
@@ -111,7 +115,9 @@ public record NodeOptions(
     boolean repair,
     long scrubBytesPerSecond,
     boolean strict,
-    Duration stateCheckInterval) {
+    Duration stateCheckInterval,
+    int automaticSkipsPerMinute) {
+  private static final int MAX_SKIPS_PER_MINUTE = 1_000;
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 1L << 20;
   private static final long DEFAULT_SNAPSHOT_EVERY_BYTES = 64L << 20;
   private static final long DEFAULT_TRAILING_BYTES = 16L << 20;
@@ -171,6 +177,84 @@ public record NodeOptions(
         "stateCheckInterval must be 0 (never) to 365 days (stateCheckInterval="
             + stateCheckInterval
             + ")");
+    require(
+        automaticSkipsPerMinute >= 0 && automaticSkipsPerMinute <= MAX_SKIPS_PER_MINUTE,
+        "automaticSkipsPerMinute",
+        "automaticSkipsPerMinute must be 0 (never) to %s (automaticSkipsPerMinute=%s)"
+            .formatted(MAX_SKIPS_PER_MINUTE, automaticSkipsPerMinute));
+  }
+
+  /**
+   * Settings with the defaults for the components from {@code automaticSkipsPerMinute} on.
+   *
+   * @deprecated use {@link #builder()}, which names each setting and has defaults
+   */
+  @Deprecated
+  public NodeOptions(
+      Duration tick,
+      int electionTicks,
+      int heartbeatTicks,
+      Duration requestTimeout,
+      int inboxCapacity,
+      long inboxBytes,
+      int maxCommandBytes,
+      long snapshotEvery,
+      long trailingEntries,
+      int loops,
+      boolean logOnLoop,
+      boolean applyOnLoop,
+      long seed,
+      boolean preVote,
+      boolean checkQuorum,
+      int maxBytesPerAppend,
+      long maxUncommittedBytes,
+      long entryCacheBytes,
+      long snapshotEveryBytes,
+      long trailingBytes,
+      int applyThreads,
+      int sleepAfterTicks,
+      boolean balanceLeaders,
+      int diskStallTicks,
+      int maxInflightAppends,
+      long maxInflightBytes,
+      long checkpointBytesPerSecond,
+      boolean repair,
+      long scrubBytesPerSecond,
+      boolean strict,
+      Duration stateCheckInterval) {
+    this(
+        tick,
+        electionTicks,
+        heartbeatTicks,
+        requestTimeout,
+        inboxCapacity,
+        inboxBytes,
+        maxCommandBytes,
+        snapshotEvery,
+        trailingEntries,
+        loops,
+        logOnLoop,
+        applyOnLoop,
+        seed,
+        preVote,
+        checkQuorum,
+        maxBytesPerAppend,
+        maxUncommittedBytes,
+        entryCacheBytes,
+        snapshotEveryBytes,
+        trailingBytes,
+        applyThreads,
+        sleepAfterTicks,
+        balanceLeaders,
+        diskStallTicks,
+        maxInflightAppends,
+        maxInflightBytes,
+        checkpointBytesPerSecond,
+        repair,
+        scrubBytesPerSecond,
+        strict,
+        stateCheckInterval,
+        0);
   }
 
   /**
@@ -371,6 +455,7 @@ public record NodeOptions(
     builder.scrubBytesPerSecond = scrubBytesPerSecond;
     builder.strict = strict;
     builder.stateCheckInterval = stateCheckInterval;
+    builder.automaticSkipsPerMinute = automaticSkipsPerMinute;
 
     return builder;
   }
@@ -408,6 +493,7 @@ public record NodeOptions(
     private long scrubBytesPerSecond = DEFAULT_SCRUB_BYTES_PER_SECOND;
     private boolean strict;
     private Duration stateCheckInterval = Duration.ZERO;
+    private int automaticSkipsPerMinute;
 
     private Builder() {}
 
@@ -437,6 +523,12 @@ public record NodeOptions(
     /** See {@link NodeOptions#stateCheckInterval()}. */
     public Builder stateCheckInterval(Duration stateCheckInterval) {
       this.stateCheckInterval = stateCheckInterval;
+      return this;
+    }
+
+    /** See {@link NodeOptions#automaticSkipsPerMinute()}. */
+    public Builder automaticSkipsPerMinute(int automaticSkipsPerMinute) {
+      this.automaticSkipsPerMinute = automaticSkipsPerMinute;
       return this;
     }
 
@@ -633,7 +725,8 @@ public record NodeOptions(
           repair,
           scrubBytesPerSecond,
           strict,
-          stateCheckInterval);
+          stateCheckInterval,
+          automaticSkipsPerMinute);
     }
   }
 }

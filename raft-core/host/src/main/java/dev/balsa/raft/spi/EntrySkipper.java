@@ -21,6 +21,26 @@ public interface EntrySkipper {
    */
   long takeFailedIndex();
 
+  /**
+   * Whether the last failure was an exception of the application's {@code apply} for one command,
+   * and not one of decoding, a timer, a migration, the schema or the storage.
+   */
+  default boolean hasCommandThrown() {
+    return false;
+  }
+
+  /**
+   * Has the machine compare each entry that it applies a second time with the first, and fail the
+   * batch before its commit if they differ. Of the entries so far, it must compare only those above
+   * {@code after} and below {@code before}.
+   */
+  default void compareReplays(long after, long before) {}
+
+  /** Whether the last batch has failed in that comparison. */
+  default boolean hasReplayDiffered() {
+    return false;
+  }
+
   /** The entry as text of any length, for the operator; null if its kind cannot be skipped. */
   @Nullable String describe(byte[] entry);
 

@@ -46,7 +46,8 @@ class NodeOptionsTest {
           true,
           25,
           true,
-          Duration.ofMinutes(26));
+          Duration.ofMinutes(26),
+          27);
 
   @Test
   void aBuilderStartsFromAllOfThem() throws Exception {
@@ -87,6 +88,8 @@ class NodeOptionsTest {
   void errorsNameOptionValueAndLimit() {
     assertThatThrownBy(() -> NodeOptions.builder().trailingBytes(-1).build())
         .hasMessage("trailingBytes must be at least 0 (trailingBytes=-1)");
+    assertThatThrownBy(() -> NodeOptions.builder().automaticSkipsPerMinute(-1).build())
+        .hasMessageContaining("0 (never) to 1000 (automaticSkipsPerMinute=-1)");
     assertThatThrownBy(() -> NodeOptions.builder().snapshotEveryBytes(0).build())
         .hasMessage("snapshotEveryBytes must be at least 1 (snapshotEveryBytes=0)");
     assertThatThrownBy(() -> NodeOptions.builder().maxBytesPerAppend(0).build())

@@ -141,7 +141,10 @@ final class Call<R, T extends @Nullable Object> {
     } else if (rejection.reason() == RejectedException.Reason.SKIPPED) {
       fail(
           new OutcomeUnknownException(
-              String.valueOf(rejection.getMessage()), rejection.reasonName(), false));
+              "SKIPPED: the group could not apply the command at index %s, and has skipped it; the members logged why"
+                  .formatted(applied.index()),
+              rejection.reasonName(),
+              false));
     } else if (rejection.isResult()) {
       // It is stored under the call's key or sequence number, so no earlier attempt was applied.
       maybeApplied = false;

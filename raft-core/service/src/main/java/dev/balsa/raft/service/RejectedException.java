@@ -211,9 +211,9 @@ public final class RejectedException extends RaftException {
     /** The state machine has rejected the command. A retry gets the same answer. */
     DECLINED,
     /**
-     * An operator has skipped the command. A {@link TypedClient} reports an unknown outcome
-     * instead, because a replica may have applied the command and shown its effect before it was
-     * lost.
+     * The command was skipped, by an operator or automatically. A {@link TypedClient} reports an
+     * unknown outcome instead, because a replica may have applied the command and shown its effect
+     * before it was lost.
      */
     SKIPPED
   }

@@ -26,9 +26,13 @@ final class Skips<R> implements EntrySkipper {
   private static final byte[] TIMER_ROW = {SessionRows.SKIPPED};
 
   private static final int SHOWN_BYTES = 128;
+  private static final int MAX_CAUSES = 32;
 
   /** See {@link #takeFailedIndex}; set before each step of a batch. */
   long failedIndex;
+
+  /** See {@link #hasCommandThrown}; reset before each entry. */
+  boolean hasCommandThrown;
 
   private final SessionTable<R> table;
   private final Control control;
@@ -88,6 +92,35 @@ final class Skips<R> implements EntrySkipper {
     long index = failedIndex;
     failedIndex = 0;
     return index;
+  }
+
+  @Override
+  public boolean hasCommandThrown() {
+    return hasCommandThrown;
+  }
+
+  /** Whether decoding, a file or a database has had a part in this exception from apply. */
+  static boolean hasForeignCause(Throwable failure) {
+    Throwable cause = failure;
+    for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++, cause = cause.getCause()) {
+      // By name, because this module does not read java.sql.
+      for (Class<?> type = cause.getClass(); type != null; type = type.getSuperclass()) {
+        if (type == IOException.class || type.getName().equals("java.sql.SQLException")) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void compareReplays(long after, long before) {
+    table.replays.keep(after, before);
+  }
+
+  @Override
+  public boolean hasReplayDiffered() {
+    return table.replays.hasDiffered;
   }
 
   @Override

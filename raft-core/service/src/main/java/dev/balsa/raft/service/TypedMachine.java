@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,9 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   private final Codec<C> commands;
   private long entryIndex;
+
+  /** What {@link #apply(Object, long)} has thrown by its own fault; null between commands. */
+  private @Nullable Exception ownFailure;
 
   TypedMachine(Codec<C> commands, Codec<R> results) {
     this(commands, results, Shape.OPAQUE);
@@ -76,7 +80,11 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         index = batch.index(i);
         skips.failedIndex = index;
         entryIndex = index;
-        batch.result(i, applyEntry(batch.commandNoCopy(i), index));
+        skips.hasCommandThrown = false;
+        table.replays.beginEntry();
+        Applied<R> applied = applyEntry(batch.commandNoCopy(i), index);
+        table.replays.endEntry(index); // before the commit, which must not store a difference
+        batch.result(i, applied);
       }
       index = batch.lastIndex();
       skips.failedIndex = EntrySkipper.WHOLE_BATCH;
@@ -198,20 +206,58 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   private R execute(C command, long index) throws Exception {
+    table.replays.beginCommand();
     try {
-      return aroundCommand(() -> apply(command, index));
-    } catch (RejectedException e) {
-      if (!e.isForApply) {
-        throw e;
+      return aroundCommand(() -> applyAndBlame(command, index));
+    } catch (Exception failure) {
+      if (!(failure instanceof RejectedException e) || !e.isForApply) {
+        table.replays.onThrown(index);
+        // A base class that throws something else has found a fault of its database.
+        skips.hasCommandThrown = failure.equals(ownFailure);
+        throw failure;
       }
       // A member of an earlier release would stop here, and could not read the stored rejection.
       if (!groupSettings().isRecorded() && groupSettings().featureLevel() == 0) {
+        skips.hasCommandThrown = failure.equals(ownFailure);
         throw new IllegalStateException(
             "apply has rejected the command, which needs the preset and feature level 3: " + e, e);
       }
       undoRejectedCommand();
+      table.replays.onRejected(e);
       throw new SessionTable.Undone(e.asResult());
+    } finally {
+      ownFailure = null;
     }
+  }
+
+  private R applyAndBlame(C command, long index) throws Exception {
+    try {
+      return apply(command, index);
+    } catch (Exception e) {
+      ownFailure = hasDatabaseFailed() || Skips.hasForeignCause(e) ? null : e;
+      throw e;
+    }
+  }
+
+  /**
+   * Whether the database has failed during the current command, even if {@code apply} caught that.
+   * Such a command is never skipped automatically. A base class for a database overrides this,
+   * unless its failures always have an {@link IOException} or {@code SQLException} among their
+   * causes. The default is false.
+   */
+  protected boolean hasDatabaseFailed() {
+    return false;
+  }
+
+  /**
+   * For a base class for a database: describes one write of the current entry, so that a replay in
+   * this object can be compared with the first run. Without it only the results are compared.
+   *
+   * @param parts such as a key and a value. Byte arrays, strings, numbers, booleans and {@code
+   *     java.time} values count; they are not kept
+   */
+  protected final void recordWriteForReplay(@Nullable Object... parts) {
+    table.replays.onWrite(parts);
   }
 
   /**

@@ -50,11 +50,13 @@ record ApplyFailure(Entry entry, String command, String what, Throwable cause, b
         true);
   }
 
-  Suspension.Halt toHalt(long group, boolean isPromised) {
+  Suspension.Halt toHalt(long group, boolean isPromised, boolean isAutomatic, boolean isHidden) {
     return new Suspension.Halt(
         new HaltedEntry(entry.index(), entry.term(), command, causes(), isPromised),
         new IllegalStateException(
-            "group " + group + ": " + what + ": " + cause.getMessage(), cause));
+            "group " + group + ": " + what + ": " + cause.getMessage(), cause),
+        isAutomatic,
+        isHidden);
   }
 
   /** Leaves out the causes that a wrapper's message repeats. */

@@ -117,7 +117,8 @@ public final class GroupApplier<R> {
 
   /** Lets the replica recover from failures; to be called once, before anything is applied. */
   public void recoverWith(RecoveryDriver driver, Founding founding) {
-    recovery = new Recovery<>(this, health, loader, ledger, driver);
+    SkipPolicy policy = new SkipPolicy(context, health.id(), driver.status().last());
+    recovery = new Recovery<>(this, health, loader, ledger, policy, driver);
     ledger.keepOnly(founding.id());
     if (durable != null) {
       durable.corruption().onTransientFailure(recovery::report);
@@ -172,8 +173,17 @@ public final class GroupApplier<R> {
     applied = index;
     highestApplied = index;
     given = index;
+    forgetAppliedEntries();
     if (durable != null) {
       durable.onApplied(index);
+    }
+  }
+
+  /** The state is not the one that they led to, so they need not have the same effect again. */
+  private void forgetAppliedEntries() {
+    EntrySkipper skipper = skipper();
+    if (skipper != null) {
+      skipper.compareReplays(0, 0);
     }
   }
 
@@ -335,8 +345,16 @@ public final class GroupApplier<R> {
         applyCommands(batch);
       }
     } catch (Throwable e) {
-      batch.endUnknown(onApplyFailed(entries, batch, e));
+      String why = onApplyFailed(entries, batch, e);
+      if (recovery == null) {
+        batch.endUnknown(why);
+      } else {
+        recovery.onBatchLost(entries, awaited, why);
+      }
       return false;
+    }
+    if (recovery != null) {
+      recovery.afterBatch(batch.lastIndex());
     }
     if (health.suspension().isReported()) {
       // The database may have lost writes that these commands read. The reopening follows.
@@ -404,8 +422,14 @@ public final class GroupApplier<R> {
   }
 
   /** Calls {@code reply} on any thread, or never if the answer is not known now. */
-  public void answerSkip(SkipId id, boolean promises, Consumer<SkipAnswer> reply) {
-    recovery.answer(id, promises, reply);
+  public void answerSkip(
+      SkipId id, boolean promises, boolean isAutomatic, Consumer<SkipAnswer> reply) {
+    recovery.answer(id, promises, isAutomatic, reply);
+  }
+
+  /** The members have not agreed to skip this entry automatically. */
+  public void onSkipDelayed(SkipId id) {
+    recovery.onSkipDelayed(id);
   }
 
   /** The decision to skip this entry is committed. */
@@ -466,6 +490,7 @@ public final class GroupApplier<R> {
     long bytes = loader.loadedBytes;
     group.post(() -> onRestored.accept(bytes));
     given = snapshot.index();
+    forgetAppliedEntries();
     onAppliedTo(snapshot.index());
     if (recovery != null) {
       recovery.onRestored();

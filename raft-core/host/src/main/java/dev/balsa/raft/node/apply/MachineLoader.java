@@ -111,6 +111,11 @@ final class MachineLoader {
     }
   }
 
+  /** Whether {@link #rollBack} has a state to return to, if the log begins at this index. */
+  boolean canRollBack(long snapshotIndex) {
+    return snapshotIndex > 0 || initialState != null;
+  }
+
   /** Takes an in-memory state back to the snapshot that the log begins with. */
   void rollBack(EntryId snapshot) throws IOException {
     if (snapshot.index() > 0) {

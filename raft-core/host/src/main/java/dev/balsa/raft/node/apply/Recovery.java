@@ -66,9 +66,11 @@ final class Recovery<R> {
   private final Suspension suspension;
   private final MachineLoader loader;
   private final SkipLedger ledger;
+  private final SkipPolicy policy;
   private final RecoveryDriver driver;
   private final @Nullable EntrySkipper skipper;
   private final ArrayDeque<Held<R>> held = new ArrayDeque<>(0);
+  private final WaitingProposals<R> waiting = new WaitingProposals<>();
 
   private Phase phase = Phase.APPLYING;
 
@@ -89,17 +91,25 @@ final class Recovery<R> {
 
   private long lastSuspect;
 
+  /** Whether the group is expected to skip the failed entry by itself. */
+  private boolean isSkipExpected;
+
+  /** Why this state machine object must apply nothing more; null unless a replay has differed. */
+  private @Nullable Throwable difference;
+
   Recovery(
       GroupApplier<R> applier,
       GroupHealth health,
       MachineLoader loader,
       SkipLedger ledger,
+      SkipPolicy policy,
       RecoveryDriver driver) {
     this.applier = applier;
     this.health = health;
     this.suspension = health.suspension();
     this.loader = loader;
     this.ledger = ledger;
+    this.policy = policy;
     this.driver = driver;
     this.skipper = applier.skipper();
   }
@@ -118,7 +128,7 @@ final class Recovery<R> {
   }
 
   private void drop(List<Entry> entries, Proposal<R> @Nullable [] awaited) {
-    new CommandBatch<>(entries, awaited).endUnknown(SUSPENDED);
+    waiting.keepOrEnd(entries, awaited, SUSPENDED);
     // The leader holds back its followers' commit index until it gets a report.
     applier.reportApplied();
   }
@@ -171,12 +181,39 @@ final class Recovery<R> {
     return all == null ? null : Arrays.copyOfRange(all, from, to);
   }
 
+  /** The machine has applied a batch that ends at this index. */
+  void afterBatch(long index) {
+    policy.onTried(index);
+    compareReplays(Long.MAX_VALUE);
+  }
+
+  /** No replay begins below the log's snapshot. */
+  private void compareReplays(long before) {
+    if (skipper != null) {
+      skipper.compareReplays(driver.status().snapshotIndex(), before);
+    }
+  }
+
   // ---------------------------------------------------------------- failures
+
+  /** Takes the proposals of a batch that has failed. */
+  void onBatchLost(List<Entry> entries, Proposal<R> @Nullable [] awaited, String why) {
+    if (!mayUseMachine()) {
+      waiting.close();
+    }
+    waiting.keepOrEnd(entries, awaited, why);
+  }
 
   /** The machine has thrown for this batch. Returns false if the group must fail. */
   boolean onApplyFailed(List<Entry> entries, int commands, String what, Throwable cause) {
     long failedIndex = skipper == null ? 0 : skipper.takeFailedIndex();
+    boolean isNew =
+        policy.onTried(failedIndex > 0 ? failedIndex : entries.get(entries.size() - 1).index());
     isDirty = true;
+    if (skipper != null && skipper.hasReplayDiffered()) {
+      onReplayDiffered(cause);
+      return true;
+    }
     if (loader.durable != null && (Failures.isTransient(cause) || suspension.isReported())) {
       reopenLater(cause);
       return true;
@@ -189,7 +226,7 @@ final class Recovery<R> {
       SkipId decision = skipper.decisionIn(failed.data());
       if (decision != null && !skipper.hasSkipped(decision)) {
         // This replica made no promise, and has applied the entry.
-        ledger.decide(decision, driver.status().firstIndex());
+        decide(decision);
         continueAfterDecision();
         return true;
       }
@@ -198,16 +235,37 @@ final class Recovery<R> {
     if (found == null || !health.mayHalt(driver.status())) {
       return false;
     }
+    // The search for the entry to blame repeats the first attempt.
+    Entry entry = found.entry();
+    boolean isFirstAttempt = isNew || (isFailed(entry) && policy.covers(entry.index()));
+    isSkipExpected =
+        policy.onHalt(entry, skipper.hasCommandThrown(), isFirstAttempt, driver.status());
+    if (isSkipExpected) {
+      waiting.open();
+    }
     failure = found;
     boolean isInDoubt = loader.durable != null && commands > 1;
     firstSuspect = isInDoubt ? entries.get(0).index() : 0;
     lastSuspect = isInDoubt ? entries.get(entries.size() - 1).index() : 0;
     if (loader.durable == null) {
+      if (!loader.canRollBack(driver.status().snapshotIndex())) {
+        policy.ruleOut("there is no snapshot to return to");
+      }
       enter(Phase.HALTED); // followers get the stored snapshot, so the rollback can wait
     } else {
       rollBack();
     }
     return true;
+  }
+
+  /** Only a new object can store what the clients were told, so this one applies nothing more. */
+  private void onReplayDiffered(Throwable cause) {
+    difference = cause;
+    if (failure != null && failure.isBlamed()) {
+      haltUntilRestart(cause); // the operator still sees the entry, and can skip it
+    } else {
+      failToRollBack(cause);
+    }
   }
 
   /** A query, flush or checkpoint has met a passing fault. For any thread. */
@@ -233,6 +291,7 @@ final class Recovery<R> {
           health.id(),
           LogText.escape(cause));
     }
+    waiting.close();
     enter(Phase.ROLLING_BACK);
     long expected = step;
     driver.afterBackoff(() -> later(expected, this::rollBack));
@@ -243,7 +302,9 @@ final class Recovery<R> {
   private void rollBack() {
     enter(Phase.ROLLING_BACK);
     DurableMachine durable = loader.durable;
-    if (durable == null) {
+    if (difference != null) {
+      failToRollBack(difference);
+    } else if (durable == null) {
       startFromSnapshot();
     } else {
       // In a task of its own, because a slow call must be the last thing that a task does.
@@ -254,6 +315,7 @@ final class Recovery<R> {
 
   private void onReopenFailed(Throwable cause) {
     if (Objects.requireNonNull(loader.durable).corruption().maybeDiscard(cause)) {
+      waiting.close();
       return;
     }
     if (Failures.isTransient(cause)) {
@@ -262,13 +324,18 @@ final class Recovery<R> {
     } else if (failure == null) {
       failToRollBack(cause);
     } else if (failure.isBlamed() || lastSuspect == 0) {
-      LOG.warn("group {}: a skip will need a restart: {}", health.id(), cause.toString());
-      firstSuspect = lastSuspect = 0;
-      enter(Phase.HALTED);
+      haltUntilRestart(cause);
     } else {
       failure.cause().addSuppressed(cause);
       health.fail(failure.what(), failure.cause());
     }
+  }
+
+  private void haltUntilRestart(Throwable cause) {
+    LOG.warn("group {}: a skip will need a restart: {}", health.id(), cause.toString());
+    policy.ruleOut("this replica cannot undo it in place");
+    firstSuspect = lastSuspect = 0;
+    enter(Phase.HALTED);
   }
 
   private void failToRollBack(Throwable cause) {
@@ -377,7 +444,7 @@ final class Recovery<R> {
   private void onRead(List<Entry> entries) {
     if (entries.isEmpty()) {
       startFromSnapshot();
-    } else if (applyInSteps(entries, null)) {
+    } else if (applyInSteps(entries, waiting.take(entries))) {
       replay();
     } else {
       dropHeld();
@@ -387,7 +454,7 @@ final class Recovery<R> {
   // ---------------------------------------------------------------- skipping
 
   /** Calls {@code reply} on any thread, or never if the answer is not known now. */
-  void answer(SkipId id, boolean promises, Consumer<SkipAnswer> reply) {
+  void answer(SkipId id, boolean promises, boolean isAutomatic, Consumer<SkipAnswer> reply) {
     if (skipper == null || applier.isOut()) {
       return;
     }
@@ -398,9 +465,17 @@ final class Recovery<R> {
     } else if (applier.highestApplied() >= id.index()) {
       // Its clients may have seen the entry's effect.
       reply.accept(SkipAnswer.APPLIED);
+    } else if (isAutomatic && !ledger.isPromised(id) && !agreesToSkip(id)) {
+      // A replica that is still on its way to the entry answers when it is asked again.
+      if (phase == Phase.HALTED && failure != null && failure.entry().index() == id.index()) {
+        reply.accept(SkipAnswer.NOT_AUTOMATIC);
+      }
     } else if (isSettled && !promises) {
       reply.accept(SkipAnswer.NOT_APPLIED);
     } else if (isSettled) {
+      if (isAutomatic && !ledger.isPromised(id)) {
+        policy.onPromised(id.index());
+      }
       ledger.promise(
           id,
           driver.status().firstIndex(),
@@ -411,14 +486,35 @@ final class Recovery<R> {
     }
   }
 
+  private boolean agreesToSkip(SkipId id) {
+    return phase == Phase.HALTED
+        && failure != null
+        && id.names(failure.entry())
+        && mayUseMachine()
+        && policy.agreesTo(failure.entry(), driver.status());
+  }
+
+  /** The automatic skip of this entry has not succeeded, so the halt becomes visible. */
+  void onSkipDelayed(SkipId id) {
+    if (isSkipExpected && failure != null && id.names(failure.entry())) {
+      isSkipExpected = false;
+      publish();
+    }
+  }
+
+  private void decide(SkipId id) {
+    ledger.decide(id, driver.status().firstIndex());
+    compareReplays(id.index()); // later entries now meet another state
+  }
+
   /** This decision is committed. */
   void onDecision(SkipId id) {
     if (ledger.isDecided(id)) {
       return;
     }
-    ledger.decide(id, driver.status().firstIndex());
+    decide(id);
     if (failure != null && id.index() <= failure.entry().index() && mayUseMachine()) {
-      LOG.warn("group {}: the entry at index {} is skipped", health.id(), id.index());
+      policy.onSkipped(id.index(), failure.cause());
       continueAfterDecision();
     }
   }
@@ -442,6 +538,7 @@ final class Recovery<R> {
       failToRollBack(Objects.requireNonNull(failure).cause());
       return false;
     }
+    waiting.close();
     if (phase != Phase.APPLYING) {
       enter(Phase.ROLLING_BACK);
     }
@@ -472,12 +569,23 @@ final class Recovery<R> {
       suspension.resume();
     } else {
       suspension.suspend(
-          failure == null ? null : failure.toHalt(health.id(), ledger.isPromised(failure.entry())),
-          phase == Phase.HALTED && !isDirty);
+          failure == null ? null : haltAt(failure), phase == Phase.HALTED && !isDirty);
     }
-    health.onHalted(failure != null);
+    if (phase == Phase.APPLYING || suspension.halt() != null || applier.isFenced()) {
+      waiting.close();
+    }
+    health.onHalted(suspension.halt() != null);
     driver.onSuspensionChanged(phase != Phase.APPLYING);
     applier.onSuspensionChanged();
+  }
+
+  private Suspension.Halt haltAt(ApplyFailure current) {
+    boolean isAutomatic = policy.covers(current.entry().index());
+    return current.toHalt(
+        health.id(),
+        ledger.isPromised(current.entry()),
+        isAutomatic && phase == Phase.HALTED,
+        isAutomatic && isSkipExpected);
   }
 
   /** Whether the halted entry is final: the replica is not still looking for it. */
@@ -494,6 +602,7 @@ final class Recovery<R> {
   }
 
   void stop() {
+    waiting.close();
     if (phase == Phase.REPLAYING) {
       phase = Phase.ROLLING_BACK;
       dropHeld();

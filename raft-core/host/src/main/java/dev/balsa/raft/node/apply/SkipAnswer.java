@@ -15,5 +15,7 @@ public enum SkipAnswer {
   /** It knows that the decision to skip the entry is committed. */
   DECIDED,
   /** It could not store the promise. */
-  CANNOT_STORE
+  CANNOT_STORE,
+  /** It does not agree to an automatic skip; an operator may still skip the entry. */
+  NOT_AUTOMATIC
 }

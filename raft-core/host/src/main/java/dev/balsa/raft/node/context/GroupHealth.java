@@ -173,6 +173,7 @@ public final class GroupHealth {
   public boolean canHalt() {
     return context.directory.isStored()
         && (context.options.strict()
+            || context.options.automaticSkipsPerMinute() > 0
             || context.state.outlivesGroups
             || (context.state.isSingleNode && context.state.allowsHalt)
             || suspension.halt() != null

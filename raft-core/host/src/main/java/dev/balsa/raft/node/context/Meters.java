@@ -146,6 +146,9 @@ public final class Meters {
   @Help(unit = "bytes", text = "Bytes hashed for state checks")
   public final Count stateCheckBytes = new Count();
 
+  @Help(unit = "commands", text = "Commands skipped automatically because apply threw")
+  public final Count automaticSkips = new Count();
+
   @Help(unit = "groups", text = "Groups whose replicas a state check has found to differ")
   public final Gauge groupsDiverged = new Gauge();
 

@@ -19,8 +19,11 @@ public final class Suspension {
    * A halt.
    *
    * @param reason what listeners and futures get
+   * @param isAutomatic whether the replica has settled at an entry that may be skipped
+   *     automatically
+   * @param isHidden whether that skip is expected, so that clients see only a passing refusal
    */
-  public record Halt(HaltedEntry entry, Throwable reason) {}
+  public record Halt(HaltedEntry entry, Throwable reason, boolean isAutomatic, boolean isHidden) {}
 
   private record State(@Nullable Halt halt, boolean isIntact) {}
 
@@ -34,8 +37,14 @@ public final class Suspension {
     return isReported.get() || state != null;
   }
 
-  /** Null unless the replica is halted. */
+  /** Null unless the replica is halted, and does not expect to skip the entry by itself. */
   public @Nullable Halt halt() {
+    Halt halt = anyHalt();
+    return halt == null || halt.isHidden ? null : halt;
+  }
+
+  /** As {@link #halt}, including a hidden one. */
+  public @Nullable Halt anyHalt() {
     State now = state;
     return now == null ? null : now.halt;
   }

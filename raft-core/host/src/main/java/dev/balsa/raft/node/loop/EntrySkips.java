@@ -61,6 +61,7 @@ public final class EntrySkips implements GroupPart {
   private final RecoveryDriver driver;
   private final Runnable wake;
   private final Suspension suspension;
+  private final AutomaticSkips automatic;
   private final AtomicInteger waiting = new AtomicInteger();
 
   /** The halt that is being watched; null if there is none. */
@@ -105,6 +106,9 @@ public final class EntrySkips implements GroupPart {
     this.driver = driver;
     this.wake = wake;
     this.suspension = group.health().suspension();
+    this.automatic =
+        new AutomaticSkips(
+            queries, context.options, id -> onApplyWorker(() -> applier.onSkipDelayed(id)));
     queries.answer(MemberQueries.SKIP, this::onQuestion);
   }
 
@@ -140,7 +144,7 @@ public final class EntrySkips implements GroupPart {
     onApplyWorker(
         () -> {
           waiting.decrementAndGet();
-          applier.answerSkip(question.entry(), promises, send);
+          applier.answerSkip(question.entry(), promises, question.isAutomatic(), send);
         });
   }
 
@@ -166,12 +170,13 @@ public final class EntrySkips implements GroupPart {
 
   @Override
   public void beforeTick() {
-    Suspension.Halt halt = suspension.halt();
+    Suspension.Halt halt = suspension.anyHalt();
     if (halt == null && halted == null && call == null && !wasAnnounced && snapshotDue == 0) {
       return;
     }
     Status status = core.status();
     watch(halt == null ? null : idOf(halt.entry(), status));
+    automatic.advance(halt != null && halt.isAutomatic() ? halted : null, status, group.ticks());
     if (halted != null) {
       scan(status);
       pollMembers(halted, status);
@@ -250,6 +255,7 @@ public final class EntrySkips implements GroupPart {
       if (isDecided) {
         announceAt = now + 2L * context.options.electionTicks();
       } else if (!isScanning
+          && suspension.halt() != null
           && (now >= announceAt || answers.size() >= status.membership().members().size())) {
         announce(entry);
       }
@@ -257,7 +263,9 @@ public final class EntrySkips implements GroupPart {
     if (current == null || current.isOverdue(now)) {
       closePoll();
       poll =
-          queries.open(MemberQueries.SKIP, new SkipQuestion(SkipQuestion.Kind.ASK, entry).encode());
+          queries.open(
+              MemberQueries.SKIP,
+              new SkipQuestion(SkipQuestion.Kind.ASK, entry, /* isAutomatic= */ false).encode());
       poll.schedule(now, 1, context.options.electionTicks()).ask(status.membership(), now);
     } else if (!isAnnounced) {
       current.ask(status.membership(), now);
@@ -341,7 +349,13 @@ public final class EntrySkips implements GroupPart {
     LOG.warn(
         "group {}: asked to skip index {}, without the members {}", group.id(), index, without);
     call =
-        new SkipCall(idOf(halt.entry(), status), without, queries, context.options, group.ticks());
+        new SkipCall(
+            idOf(halt.entry(), status),
+            without,
+            /* isAutomatic= */ false,
+            queries,
+            context.options,
+            group.ticks());
     result = future;
     group.touch();
   }
@@ -450,6 +464,7 @@ public final class EntrySkips implements GroupPart {
 
   @Override
   public void stop() {
+    automatic.close();
     closePoll();
     if (call != null) {
       finish(call, call.isDecided ? null : stopped());

@@ -21,9 +21,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operator's request to skip an entry, in three rounds: ask, collect promises, and have the
- * leader append the decision. A promise cannot be taken back, so none is requested unless the first
- * round shows that the skip can succeed.
+ * One attempt, by an operator or automatic, to skip an entry, in three rounds: ask, collect
+ * promises, and have the leader append the decision. A promise cannot be taken back, so none is
+ * requested unless the first round shows that the skip can succeed.
  *
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
@@ -34,6 +34,7 @@ final class SkipCall {
 
   final SkipId entry;
   private final Set<Long> without;
+  private final boolean isAutomatic;
   private final MemberQueries queries;
   private final NodeOptions options;
 
@@ -46,9 +47,16 @@ final class SkipCall {
   /** Why the call has failed; null while it has not. */
   private @Nullable String problem;
 
-  SkipCall(SkipId entry, Set<Long> without, MemberQueries queries, NodeOptions options, long now) {
+  SkipCall(
+      SkipId entry,
+      Set<Long> without,
+      boolean isAutomatic,
+      MemberQueries queries,
+      NodeOptions options,
+      long now) {
     this.entry = entry;
     this.without = without;
+    this.isAutomatic = isAutomatic;
     this.queries = queries;
     this.options = options;
     this.poll = open(now);
@@ -59,7 +67,7 @@ final class SkipCall {
         (long) ROUND_TIMEOUTS * options.electionTicks()
             + (isDeciding() ? HostSettings.requestTicks(options) : 0);
     return queries
-        .open(MemberQueries.SKIP, new SkipQuestion(round, entry).encode())
+        .open(MemberQueries.SKIP, new SkipQuestion(round, entry, isAutomatic).encode())
         .schedule(now, options.heartbeatTicks(), timeout);
   }
 
@@ -123,6 +131,9 @@ final class SkipCall {
   private static String describe(@Nullable SkipAnswer answer) {
     if (answer == null) {
       return "does not answer";
+    }
+    if (answer == SkipAnswer.NOT_AUTOMATIC) {
+      return "does not agree (see its log and its automaticSkipsPerMinute)";
     }
     return answer == SkipAnswer.APPLIED
         ? "has applied it"

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** A member query of the topic {@code SKIP}. The format is in docs/internals/wire-format.md. */
 @NullMarked
 @SuppressWarnings("EnumOrdinal") // the order of both enums is the protocol
-record SkipQuestion(Kind kind, SkipId entry) {
+record SkipQuestion(Kind kind, SkipId entry, boolean isAutomatic) {
+  /** Added to the kind in the questions of an automatic skip. Needs feature level 4. */
+  private static final int AUTOMATIC = 0x40;
+
   private static final int BYTES = 1 + 3 * Long.BYTES;
 
   enum Kind {
@@ -24,7 +27,7 @@ record SkipQuestion(Kind kind, SkipId entry) {
 
   byte[] encode() {
     return ByteBuffer.allocate(BYTES)
-        .put((byte) kind.ordinal())
+        .put((byte) (kind.ordinal() | (isAutomatic ? AUTOMATIC : 0)))
         .putLong(entry.founding())
         .putLong(entry.term())
         .putLong(entry.index())
@@ -33,13 +36,14 @@ record SkipQuestion(Kind kind, SkipId entry) {
 
   /** Null if the bytes are malformed. */
   static @Nullable SkipQuestion decode(byte[] bytes) {
-    if (bytes.length != BYTES || Byte.toUnsignedInt(bytes[0]) >= Kind.values().length) {
+    if (bytes.length != BYTES
+        || (Byte.toUnsignedInt(bytes[0]) & ~AUTOMATIC) >= Kind.values().length) {
       return null;
     }
     ByteBuffer in = ByteBuffer.wrap(bytes);
-    Kind kind = Kind.values()[in.get()];
+    Kind kind = Kind.values()[in.get() & ~AUTOMATIC];
     SkipId entry = new SkipId(in.getLong(), in.getLong(), in.getLong());
-    return entry.index() > 0 ? new SkipQuestion(kind, entry) : null;
+    return entry.index() > 0 ? new SkipQuestion(kind, entry, (bytes[0] & AUTOMATIC) != 0) : null;
   }
 
   static byte[] encodeAnswer(SkipAnswer answer) {

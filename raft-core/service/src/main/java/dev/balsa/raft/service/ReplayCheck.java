@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import java.time.temporal.Temporal;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the writes and the result of a replayed entry with those of its first run in the same
+ * object. A rollback does not undo Java fields, so a machine that depends on them would store
+ * something other than what its clients were told.
+ *
+ * <p>It keeps one checksum of 4 bytes for each entry since the log's snapshot.
+ *
+ * <p><b>Threads.</b> The one that applies commands.
+ */
+@NullMarked
+final class ReplayCheck {
+  /** When so many follow the snapshot, the older half is forgotten. */
+  static final int MAX_ENTRIES = 1 << 20;
+
+  private static final int UNKNOWN = 0;
+
+  /** Whether the current batch has failed in the comparison. */
+  boolean hasDiffered;
+
+  private final CRC32C crc = new CRC32C();
+
+  /** False without a host, which alone knows when the state is replaced. */
+  private boolean isOn;
+
+  /** Of the entries from {@link #first} on. */
+  private int[] checksums = {};
+
+  private long first;
+
+  /** A sum, because the order of a command's writes may vary without any effect on the state. */
+  private long sum;
+
+  private long sumBeforeCommand;
+  private long lastWrite;
+
+  /** A command that threw has no checksum. If it succeeds later, it must repeat its last write. */
+  private long failedIndex;
+
+  private long failedWrite;
+  private boolean isFailedWriteRepeated;
+
+  /** Keeps only the entries between these indexes. */
+  void keep(long after, long before) {
+    isOn = true;
+    if (failedIndex >= before) {
+      failedIndex = 0;
+    }
+    int from = offsetOf(after + 1);
+    int to = Math.max(from, offsetOf(before));
+    if (from > 0 || to < checksums.length) {
+      checksums = Arrays.copyOfRange(checksums, from, to);
+      first += from;
+    }
+  }
+
+  private int offsetOf(long index) {
+    return (int) Math.max(0, Math.min(checksums.length, index - first));
+  }
+
+  void beginEntry() {
+    sum = 0;
+    isFailedWriteRepeated = false;
+    hasDiffered = false;
+  }
+
+  void beginCommand() {
+    sumBeforeCommand = sum;
+    lastWrite = 0;
+  }
+
+  void onWrite(@Nullable Object[] parts) {
+    long hash = 1;
+    for (Object part : parts) {
+      hash = mix(hash + hashOf(part));
+    }
+    sum += hash;
+    lastWrite = hash;
+    isFailedWriteRepeated |= hash == failedWrite;
+  }
+
+  /** Takes the encoded result of a command. */
+  void onResult(byte[] result) {
+    sum += mix(~(long) hashOf(result));
+  }
+
+  boolean isOn() {
+    return isOn;
+  }
+
+  /** The command's writes are undone. */
+  void onRejected(RejectedException rejection) {
+    sum = sumBeforeCommand + mix(1L + rejection.code().hashCode());
+  }
+
+  void onThrown(long index) {
+    if (lastWrite != 0) {
+      failedIndex = index;
+      failedWrite = lastWrite;
+    }
+  }
+
+  /** Throws if the entry has had another effect before. */
+  void endEntry(long index) {
+    // Entries below the first are forgotten, or preceded this object.
+    if (!isOn || (index < first && checksums.length > 0)) {
+      return;
+    }
+    int checksum = (int) mix(sum) | 1;
+    int offset = slotOf(index);
+    hasDiffered =
+        (checksums[offset] != UNKNOWN && checksums[offset] != checksum)
+            || (index == failedIndex && !isFailedWriteRepeated);
+    if (hasDiffered) {
+      throw new IllegalStateException(
+          "the replay of index %s gave another result or other writes than its first run, so apply depends on something that a rollback does not undo, such as a Java field. A restart builds a new object; keep all state in the database or the snapshot"
+              .formatted(index));
+    }
+    checksums[offset] = checksum;
+  }
+
+  private int slotOf(long index) {
+    if (index - first >= MAX_ENTRIES) {
+      keep(index - MAX_ENTRIES / 2, Long.MAX_VALUE);
+    }
+    if (checksums.length == 0) {
+      first = index;
+    }
+    int offset = (int) (index - first);
+    if (offset >= checksums.length) {
+      checksums = Arrays.copyOf(checksums, Math.min(MAX_ENTRIES, 16 + offset + offset / 2));
+    }
+    return offset;
+  }
+
+  /** 0 for a type whose hash code may be its identity. */
+  private int hashOf(@Nullable Object part) {
+    if (part instanceof byte[] bytes) {
+      crc.reset();
+      crc.update(bytes);
+      return (int) crc.getValue();
+    }
+    if (part instanceof String || part instanceof Boolean || part instanceof Temporal) {
+      return part.hashCode();
+    }
+    // Other numbers, such as an AtomicLong, do not define it.
+    return part instanceof Number && part instanceof Comparable<?> ? part.hashCode() : 0;
+  }
+
+  private static long mix(long value) {
+    long mixed = (value ^ (value >>> 32)) * 0x9e3779b97f4a7c15L;
+    return mixed ^ (mixed >>> 29);
+  }
+}
