@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.contract.Preemption;
 import dev.balsa.raft.lease.LeaseReads;
+import dev.balsa.raft.message.Heartbeat;
 import dev.balsa.raft.message.MessageType;
 import dev.balsa.raft.model.Refusal;
 import java.time.Duration;
@@ -58,6 +59,40 @@ class LeaseRaceTest {
     // As the log worker or another loop may at any time.
     leader.transport.flush();
     cluster.network.deliverAll();
+  }
+
+  @Test
+  void theLeaseCoversACommitBeforeAFollowerHearsOfIt() throws Exception {
+    TestMember follower = cluster.follower();
+    long committed = leader.status().hardState().commit();
+    var write = follower.node().propose(Tally.command("a"));
+    leader.transport.aroundSend(
+        message -> {},
+        message -> {
+          if (message instanceof Heartbeat notice
+              && notice.to() == follower.id
+              && notice.commit().index() > committed) {
+            preemption.point();
+          }
+        });
+    leader.held.add("loop");
+    cluster.settle();
+    // The leader appends the command. Its next iteration finds the acknowledgements.
+    leader.turn("loop");
+    cluster.settle();
+    preemption.runToPoint(() -> leader.turn("loop"));
+    leader.transport.flush();
+    cluster.settle();
+    assertThat(write).isCompleted();
+
+    read();
+    cluster.settle();
+
+    assertThat(read).isNotDone();
+    preemption.resume();
+    leader.held.clear();
+    cluster.tickUntilDone(read);
+    assertThat(read).isCompletedWithValue(List.of("a"));
   }
 
   private void writeAtSuccessor() {

@@ -4,6 +4,7 @@ package dev.balsa.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.ReadIndex;
 import dev.balsa.raft.model.Member;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.Test;
 class RuntimeGroupsTest {
   private static final Members ALL = Members.of("1=m1", "2=m2", "3=m3");
 
-  private final TestCluster cluster = new TestCluster(3, 1, options -> options.loops(2));
+  private TestCluster cluster = new TestCluster(3, 1, options -> options.loops(2));
 
   private <T> T await(CompletableFuture<T> future) {
     cluster.settle();
@@ -197,6 +198,46 @@ class RuntimeGroupsTest {
     cluster.network.healAll();
     cluster.tick(60);
     assertThat(propose(behind, 2)).isEqualTo(2);
+  }
+
+  @Test
+  void aReadmittedReplicaRemembersItsDeletedLogWhenItRestartsWithPartOfIt() {
+    cluster = new TestCluster(3, 1, options -> options.maxBytesPerAppend(1));
+    TestMember leader = create();
+    TestMember forgetful = cluster.other(leader);
+    TestMember behind = cluster.other(leader, forgetful);
+    propose(leader, 2);
+    cluster.tick(3);
+    cluster.cutOff(behind.id);
+    propose(leader, 2);
+    await(forgetful.host.forceDeleteGroup(2));
+
+    // It gets back only what the third member has too.
+    long shared = behind.nodes.get(2L).status().last().index();
+    cluster.network.intercept(
+        (message, deliver) -> {
+          if (!(message instanceof AppendEntries append)
+              || append.entries().stream().noneMatch(entry -> entry.index() == shared + 1)) {
+            deliver.run();
+          }
+        });
+    forgetful.nodes.put(2L, await(forgetful.host.rejoinAsync(2, new Tally(), ALL)));
+    // Its rejection of this entry shows the leader that its log is gone.
+    var unused = leader.nodes.get(2L).propose(new byte[] {1});
+    cluster.tickUntil(() -> forgetful.nodes.get(2L).status().last().index() > 0);
+    cluster.cutOff(leader.id);
+    await(forgetful.host.stopGroup(2));
+    assertThat(start(forgetful, 2).status().last().index()).isBetween(1L, shared);
+
+    cluster.network.intercept((message, deliver) -> deliver.run());
+    cluster.network.healAll();
+    cluster.cutOff(leader.id);
+    cluster.tick(100);
+    assertThat(List.of(behind, forgetful)).noneMatch(member -> member.leads(2));
+
+    cluster.network.healAll();
+    cluster.tick(60);
+    assertThat(propose(behind, 2)).isEqualTo(4);
   }
 
   @Test
