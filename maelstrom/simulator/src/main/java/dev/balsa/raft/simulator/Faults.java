@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.cluster.Focus;
+import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Lulls;
@@ -28,7 +29,7 @@ public final class Faults {
   }
 
   /** What each seed has: a run in which nobody but the first leader leads proves little. */
-  private static final FaultKind ALWAYS = FaultKind.TRANSFER;
+  private static final List<FaultKind> ALWAYS = List.of(FaultKind.TRANSFER, FaultKind.AMBUSH);
 
   /** Most mistakes take longer, and then follow each other at once. */
   private static final long MISTAKE_NANOS = 4_000_000_000L;
@@ -69,8 +70,9 @@ public final class Faults {
 
   /**
    * Each seed draws for itself which kinds of faults there are, each with an even chance, and how
-   * often and how strong they are (hand-overs of leadership are in all): faults of messages, of
-   * wires, of processes, of clocks and of disks, and changes of the leader.
+   * often and how strong they are (leadership transfers and faults aimed at rare situations are in
+   * all): faults of messages, of wires, of processes, of clocks and of disks, and changes of the
+   * leader.
    *
    * <p>Runs that each lack most kinds of faults find more than runs that have a little of
    * everything: one fault hides another (Groce and others, "Swarm testing", 2012).
@@ -90,7 +92,7 @@ public final class Faults {
   private static Faults swarm(Predicate<FaultKind> isWanted) {
     return mixed(
         kind -> !kind.isToldAlone() && isWanted.test(kind),
-        (kind, chance) -> kind == ALWAYS || chance.fork("has " + kind).oneIn(2));
+        (kind, chance) -> ALWAYS.contains(kind) || chance.fork("has " + kind).oneIn(2));
   }
 
   private static Faults mixed(
@@ -168,7 +170,7 @@ public final class Faults {
             kind -> kind.mixesWith(all) || kind.mixesWith(mistakes),
             (kind, chance) ->
                 kind.mixesWith(mix.draw(chance))
-                    && (kind == ALWAYS || chance.fork("has " + kind).oneIn(4)))
+                    && (ALWAYS.contains(kind) || chance.fork("has " + kind).oneIn(4)))
         .with(mix);
   }
 
@@ -251,7 +253,8 @@ public final class Faults {
    */
   public SortedSet<String> features(long seed) {
     SortedSet<String> names = new TreeSet<>();
-    features(SeededRandom.ofSeed(seed)).forEach(feature -> names.add(feature.toString()));
+    features(SeededRandom.ofSeed(Reruns.original(seed)))
+        .forEach(feature -> names.add(feature.toString()));
     return names;
   }
 
@@ -279,7 +282,7 @@ public final class Faults {
     if (kind.losesState() && chance.fork("keeps state").oneIn(4)) {
       return false;
     }
-    return kind == ALWAYS || kind.isRepaired() || chance.fork("has " + kind).oneIn(4);
+    return ALWAYS.contains(kind) || kind.isRepaired() || chance.fork("has " + kind).oneIn(4);
   }
 
   /** These faults, for members that run with {@code NodeOptions.repair} on. */

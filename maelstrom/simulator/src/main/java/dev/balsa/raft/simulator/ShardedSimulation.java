@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
@@ -164,8 +165,9 @@ public final class ShardedSimulation<R> {
   public SimulationReport check() {
     Long only = Long.getLong(Simulation.SEED_PROPERTY);
     SimulationReport report = SimulationReport.NONE;
+    Reruns reruns = new Reruns();
     for (int i = 0; i < (only == null ? seeds : 1); i++) {
-      SeedResult result = run(only == null ? firstSeed + i : only);
+      SeedResult result = run(only == null ? reruns.seedAt(firstSeed + i) : only);
       if (result.violation() != null) {
         try {
           throw new SimulationFailure(result, Simulation.write(result), null);
@@ -175,6 +177,7 @@ public final class ShardedSimulation<R> {
         }
       }
       report = report.plus(result);
+      reruns.add(firstSeed + i, result.marks(), i, report.marks());
     }
     return report;
   }
@@ -182,7 +185,7 @@ public final class ShardedSimulation<R> {
   /** Runs one seed, and returns its result also if it violates a property. */
   public SeedResult run(long seed) {
     Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
-    SeededRandom chance = SeededRandom.ofSeed(seed);
+    SeededRandom chance = SeededRandom.ofSeed(Reruns.original(seed));
     ShardedRun<R> run =
         new ShardedRun<>(chance, faults.settings(chance), first, release, specification);
     Cluster<?> cluster = run.cluster();
@@ -194,6 +197,7 @@ public final class ShardedSimulation<R> {
       run.setUp(shards);
       if (cluster.verdict().violation() == null) {
         nemesis.begin();
+        nemesis.aim(seed);
         run.begin(duration.toMillis(), nemesis.anyOf(FaultKind.turbulence()));
         nemesis.run(duration.toNanos());
       }

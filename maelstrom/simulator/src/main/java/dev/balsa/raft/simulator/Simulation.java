@@ -5,6 +5,7 @@ import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.mistake.Fleet;
 import dev.balsa.raft.simulator.nemesis.Ending;
@@ -143,7 +144,11 @@ public final class Simulation<R> {
     return this;
   }
 
-  /** The first of these seeds, 1 by default; the others follow it. */
+  /**
+   * The first of these seeds, 1 by default; the others follow it. After the first 20, up to a
+   * quarter give way to reruns of earlier seeds with a fault aimed at a rare situation. Those have
+   * seeds of 19 digits, which replay like any other.
+   */
   public Simulation<R> firstSeed(long firstSeed) {
     this.firstSeed = firstSeed;
     return this;
@@ -197,12 +202,14 @@ public final class Simulation<R> {
     long first = only == null ? firstSeed : only;
     long count = only == null ? seeds : 1;
     SimulationReport report = SimulationReport.NONE;
-    for (long seed = first; seed < first + count; seed++) {
-      SeedResult result = run(seed);
+    Reruns reruns = new Reruns();
+    for (long place = first; place < first + count; place++) {
+      SeedResult result = run(reruns.seedAt(place));
       if (result.violation() != null) {
         throw failure(result);
       }
       report = report.plus(result);
+      reruns.add(place, result.marks(), place - first, report.marks());
     }
     // Otherwise a wrong service would pass without one history checked against its model.
     if (report.undecided() == count) {
@@ -226,7 +233,7 @@ public final class Simulation<R> {
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
     Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
-    SeededRandom chance = SeededRandom.ofSeed(seed);
+    SeededRandom chance = SeededRandom.ofSeed(Reruns.original(seed));
     List<Strike> strikes = faults.draw(chance, duration.toNanos());
     Set<Feature> features = faults.settings(chance);
     if (faults.playsOperator()) {
@@ -253,6 +260,7 @@ public final class Simulation<R> {
     try (machines) {
       world.begin();
       nemesis.begin();
+      nemesis.aim(seed);
       world.operator().begin();
       nemesis.run(duration.toNanos());
       new Ending<>(world, nemesis).check();

@@ -51,7 +51,7 @@ class FaultsTest {
         assertThat(with).as(kind.toString()).isZero();
         continue;
       }
-      boolean isInAll = kind == FaultKind.TRANSFER;
+      boolean isInAll = kind == FaultKind.TRANSFER || kind == FaultKind.AMBUSH;
       assertThat(with).as(kind.toString()).isBetween(isInAll ? 150L : 50L, isInAll ? 200L : 150L);
     }
   }

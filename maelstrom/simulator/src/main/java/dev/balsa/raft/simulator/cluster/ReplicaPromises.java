@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks what one replica of a shard must remember across its stops, deletions and readmissions. A
@@ -48,6 +49,9 @@ final class ReplicaPromises {
   /** The latest entry that was durable in a log that it has deleted. */
   private EntryId forgotten = EntryId.ZERO;
 
+  /** The end of a deleted log as the current run knows it; null once that has been checked. */
+  private @Nullable EntryId remembered;
+
   ReplicaPromises(ShardSafety safety, long member) {
     this.safety = safety;
     this.name = "m" + member;
@@ -75,10 +79,20 @@ final class ReplicaPromises {
       view = new NodeView();
       readFloors.clear();
       isDeleted = false;
+      remembered = EntryId.ZERO;
       require(
           started.state().term() >= minTerm,
           Property.MONOTONICITY,
           () -> "starts in term " + started.state().term() + ", not in " + minTerm + " or later");
+    } else if (event instanceof TraceEvent.Forgot forgot && remembered != null) {
+      remembered = forgot.last();
+    } else if (event instanceof TraceEvent.Ticked && remembered != null) {
+      // Every start must restore it. The wrong vote itself needs a rare election to show.
+      require(
+          remembered.isAtLeast(forgotten),
+          Property.DURABILITY,
+          () -> "starts without knowing that it has deleted a log with " + forgotten);
+      remembered = null;
     } else if (event instanceof TraceEvent.Appended appended) {
       terms.put(appended.entry().index(), appended.entry().id().term());
     } else if (event instanceof TraceEvent.Truncated || event instanceof TraceEvent.Reset) {

@@ -11,12 +11,15 @@ import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.ArrayList;
-import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Which situations a run has brought about, each with a name: a message of every kind in every role
@@ -37,19 +40,25 @@ public final class Marks {
   /** Precedes a fault kind that took effect in a run, and a feature that was on in it. */
   public static final String MET = "met: ";
 
+  /** Precedes a mark that a run has reached while a fault could be aimed at it. */
+  public static final String TARGET = "target: ";
+
+  private static final Map<Class<?>, String> BY_TYPE =
+      Map.of(
+          TraceEvent.Truncated.class, "entries are cut off",
+          TraceEvent.Reset.class, "a snapshot replaces the log",
+          TraceEvent.Compacted.class, "the log is compacted",
+          TraceEvent.Restoring.class, "a snapshot is restored",
+          TraceEvent.Unreachable.class, "a peer is unreachable",
+          TraceEvent.ElectionHastened.class, "an election is hastened");
+
   private static final List<String> EVENTS =
       List.of(
-          "entries are cut off",
-          "a snapshot replaces the log",
-          "the log is compacted",
-          "a snapshot is restored",
           "cold entries are read",
           "a snapshot is fetched",
           "a snapshot cannot be fetched",
           "the storage is full",
           "the storage has room again",
-          "a peer is unreachable",
-          "an election is hastened",
           "a proposal is forwarded",
           "a read is confirmed",
           "a member finds its log damaged",
@@ -66,19 +75,11 @@ public final class Marks {
   private static final List<String> NAMES = names();
   private static final List<String> REACHABLE =
       NAMES.stream().filter(name -> !EXCLUDED.contains(name) && !RARE.contains(name)).toList();
-  private static final int ROLE_COUNT = RoleType.values().length;
-  private static final int RELATION_COUNT = Relation.values().length;
-  private static final int MESSAGES = 0;
-  private static final int ROLES =
-      MessageType.values().length * RoleType.values().length * Relation.values().length;
-  private static final int DROPS = ROLES + RoleType.values().length * RoleType.values().length;
-  private static final int REFUSALS = DROPS + PeerViolation.Kind.values().length;
-  private static final int CRASHES =
-      REFUSALS + Asked.values().length * Refusal.Reason.values().length;
-  private static final int MODES = CRASHES + Operation.values().length;
-  private static final int OTHERS = MODES + CrashMode.values().length;
+  private static final int ROLES = RoleType.values().length;
+  private static final int RELATIONS = Relation.values().length;
 
-  private final BitSet reached = new BitSet(NAMES.size());
+  private final Set<String> reached = new LinkedHashSet<>();
+  private final Map<String, long[]> targets = new LinkedHashMap<>();
 
   /** Of a message's term to the receiver's. */
   enum Relation {
@@ -137,18 +138,10 @@ public final class Marks {
       names.add("crash and " + words(mode));
     }
     names.addAll(EVENTS);
-    for (RepairMark mark : RepairMark.values()) {
-      names.add(mark.toString());
-    }
-    for (OperatorMark mark : OperatorMark.values()) {
-      names.add(mark.toString());
-    }
-    for (ShardEvent event : ShardEvent.values()) {
-      names.add(event.toString());
-    }
-    for (Excuse excuse : Excuse.values()) {
-      names.add(excuse.toString());
-    }
+    names.addAll(new TreeSet<>(BY_TYPE.values()));
+    Stream.of(RepairMark.values(), OperatorMark.values(), ShardEvent.values(), Excuse.values())
+        .flatMap(Stream::of)
+        .forEach(mark -> names.add(mark.toString()));
     return List.copyOf(names);
   }
 
@@ -185,117 +178,97 @@ public final class Marks {
 
   /** Those that this run has reached. */
   public SortedSet<String> reached() {
-    SortedSet<String> names = new TreeSet<>();
-    reached.stream().forEach(mark -> names.add(NAMES.get(mark)));
+    SortedSet<String> names = new TreeSet<>(reached);
+    targets.keySet().forEach(mark -> names.add(TARGET + mark));
     return names;
+  }
+
+  /** The run has reached a mark at which a fault can be aimed; returns how often it has. */
+  public long countTarget(String mark) {
+    return ++targets.computeIfAbsent(mark, any -> new long[1])[0];
   }
 
   /** A core does this; the view is still that of before. */
   public void on(NodeView before, TraceEvent event) {
+    String mark = of(before, event);
+    if (mark != null) {
+      reached.add(mark);
+    }
+    if (event instanceof TraceEvent.Reset reset && reset.snapshot().membership().isJoint()) {
+      reached.add("a snapshot is installed in a joint configuration");
+    }
+  }
+
+  /** The mark of what a core does; null if there is none. The view is still that of before. */
+  public static String of(NodeView before, TraceEvent event) {
     if (event instanceof TraceEvent.Received received) {
-      onMessage(before, received.message());
+      // The names begin with those of the messages.
+      Message message = received.message();
+      int typeAndRole = message.type().ordinal() * ROLES + before.role().ordinal();
+      return NAMES.get(typeAndRole * RELATIONS + 1 + Long.compare(message.term(), before.term()));
     } else if (event instanceof TraceEvent.RoleChanged now) {
-      reached.set(
-          ROLES + before.role().ordinal() * RoleType.values().length + now.role().ordinal());
+      return words(before.role()) + " becomes " + words(now.role());
     } else if (event instanceof TraceEvent.Dropped dropped) {
-      reached.set(DROPS + dropped.violation().kind().ordinal());
+      return "dropped for " + words(dropped.violation().kind());
     } else if (event instanceof TraceEvent.Proposed proposed) {
-      onRefusal(Asked.PROPOSAL, proposed.result().refusal());
+      return refused(Asked.PROPOSAL, proposed.result().refusal(), null);
     } else if (event instanceof TraceEvent.MembershipProposed proposed) {
-      onRefusal(Asked.CHANGE, proposed.result().refusal());
+      return refused(Asked.CHANGE, proposed.result().refusal(), null);
     } else if (event instanceof TraceEvent.TransferAsked asked) {
-      onRefusal(Asked.TRANSFER, asked.refusal());
+      return refused(Asked.TRANSFER, asked.refusal(), null);
     } else if (event instanceof TraceEvent.ReadEnded ended) {
-      onRefusal(Asked.READ, ended.state().refusal());
-      onOther("a read is confirmed", ended.state().refusal() == null);
-    } else {
-      onOther(event);
-    }
-  }
-
-  private void onMessage(NodeView before, Message message) {
-    int relation = 1 + Long.compare(message.term(), before.term());
-    int typeAndRole = message.type().ordinal() * ROLE_COUNT + before.role().ordinal();
-    reached.set(MESSAGES + typeAndRole * RELATION_COUNT + relation);
-  }
-
-  private void onRefusal(Asked asked, Refusal refusal) {
-    if (refusal != null) {
-      int reasons = Refusal.Reason.values().length;
-      reached.set(REFUSALS + asked.ordinal() * reasons + refusal.reason().ordinal());
-    }
-  }
-
-  private void onOther(TraceEvent event) {
-    if (event instanceof TraceEvent.Truncated) {
-      onOther("entries are cut off", true);
-    } else if (event instanceof TraceEvent.Reset reset) {
-      onOther("a snapshot replaces the log", true);
-      onOther(
-          "a snapshot is installed in a joint configuration",
-          reset.snapshot().membership().isJoint());
-    } else if (event instanceof TraceEvent.Compacted) {
-      onOther("the log is compacted", true);
-    } else if (event instanceof TraceEvent.Restoring) {
-      onOther("a snapshot is restored", true);
+      return refused(Asked.READ, ended.state().refusal(), "a read is confirmed");
     } else if (event instanceof TraceEvent.Fetched fetched) {
-      onOther("cold entries are read", fetched.count() > 0);
+      return fetched.count() > 0 ? "cold entries are read" : null;
     } else if (event instanceof TraceEvent.SnapshotFetched fetched) {
-      onOther(fetched.received() ? "a snapshot is fetched" : "a snapshot cannot be fetched", true);
+      return fetched.received() ? "a snapshot is fetched" : "a snapshot cannot be fetched";
     } else if (event instanceof TraceEvent.StorageFull storage) {
-      onOther(storage.full() ? "the storage is full" : "the storage has room again", true);
-    } else if (event instanceof TraceEvent.Unreachable) {
-      onOther("a peer is unreachable", true);
-    } else if (event instanceof TraceEvent.ElectionHastened) {
-      onOther("an election is hastened", true);
+      return storage.full() ? "the storage is full" : "the storage has room again";
     } else if (event instanceof TraceEvent.Forwarded forwarded) {
-      onOther("a proposal is forwarded", forwarded.refusal() == null);
+      return forwarded.refusal() == null ? "a proposal is forwarded" : null;
     }
+    return BY_TYPE.get(event.getClass());
   }
 
-  private void onOther(String name, boolean happens) {
-    if (happens) {
-      reached.set(OTHERS + EVENTS.indexOf(name));
-    }
+  private static String refused(Asked asked, Refusal refusal, String otherwise) {
+    return refusal == null ? otherwise : words(asked) + " refused for " + words(refusal.reason());
   }
 
   /** A member dies in the midst of this. */
   public void onCrashAt(Operation operation) {
-    reached.set(CRASHES + operation.ordinal());
+    reached.add("crash at " + words(operation));
   }
 
   /** A member does not start from its disk: for what is there, or for what is missing. */
   public void onDamageFound(boolean isMissing) {
-    onOther(isMissing ? "a member's log has lost its end" : "a member finds its log damaged", true);
+    reached.add(isMissing ? "a member's log has lost its end" : "a member finds its log damaged");
   }
 
-  /** A fault was aimed at a member in a transition. */
+  /** A fault was aimed at a mark. */
   public void onAmbush() {
-    onOther("a fault hits a transition", true);
+    reached.add("a fault hits a transition");
   }
 
   /** Peers refuse a member for its directory. */
   public void onRefused() {
-    onOther("another directory is refused", true);
+    reached.add("another directory is refused");
   }
 
   /** A member dies, and this is left of what was not synced. */
   public void onCrash(CrashMode mode) {
-    reached.set(MODES + mode.ordinal());
+    reached.add("crash and " + words(mode));
   }
 
-  /** This situation has come about. */
   public void on(RepairMark mark) {
-    reached.set(OTHERS + EVENTS.size() + mark.ordinal());
+    reached.add(mark.toString());
   }
 
-  /** This situation has come about. */
   public void on(OperatorMark mark) {
-    reached.set(NAMES.indexOf(mark.toString()));
+    reached.add(mark.toString());
   }
 
   /** This run is not held to a promise, for this reason. */
   public void on(Excuse excuse) {
-    reached.set(NAMES.indexOf(excuse.toString()));
+    reached.add(excuse.toString());
   }
 }

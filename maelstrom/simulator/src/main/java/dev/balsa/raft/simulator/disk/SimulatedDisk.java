@@ -120,7 +120,13 @@ public final class SimulatedDisk {
   }
 
   /** Written out only when somebody reads the trace. */
-  private record Io(Operation operation, Path path) {
+  private record Io(Operation operation, Path path) implements Trace.Marked {
+    @Override
+    public String mark() {
+      String name = String.valueOf(path.getFileName());
+      return operation + " *" + (name.contains(".") ? name.substring(name.indexOf('.')) : "");
+    }
+
     @Override
     public String toString() {
       return operation + " " + path.getFileName();

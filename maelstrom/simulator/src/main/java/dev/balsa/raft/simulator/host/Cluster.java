@@ -55,7 +55,7 @@ public abstract class Cluster<M extends Machine> {
   /** All that ever existed, by address from 1 on. */
   private final List<M> machines = new ArrayList<>();
 
-  private final Transitions transitions = new Transitions();
+  private final Triggers triggers;
   private final boolean setsLeases;
   private long crashes;
   private boolean isOpen = true;
@@ -70,6 +70,7 @@ public abstract class Cluster<M extends Machine> {
     }
     this.scheduler = new Scheduler(chance);
     this.trace = new Trace(scheduler);
+    this.triggers = new Triggers(marks, trace);
     this.groups = new Groups(options, this::onViolation);
     this.turnDelays = chance.fork("turn delays");
     this.network = new SimulatedNetwork(scheduler, chance, trace);
@@ -225,9 +226,9 @@ public abstract class Cluster<M extends Machine> {
     return setsLeases;
   }
 
-  /** The moments at which faults can be aimed. */
-  public final Transitions transitions() {
-    return transitions;
+  /** The marks at which faults can be aimed. */
+  public final Triggers triggers() {
+    return triggers;
   }
 
   public final SeededRandom chance() {

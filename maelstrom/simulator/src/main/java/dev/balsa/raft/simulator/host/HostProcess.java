@@ -77,7 +77,7 @@ public final class HostProcess implements Turns.Member {
             .transport(transport)
             .options(cluster.options())
             .requireAllFounders(cluster.has(Feature.ALL_FOUNDERS))
-            .listener(started)
+            .listener(cluster.triggers().observe(machine.id(), started))
             .trace(group -> traceOf(started, storage.beginWatch(group)));
     started.configure(builder);
     host = builder.build();
@@ -107,7 +107,7 @@ public final class HostProcess implements Turns.Member {
         machine.later(
             machine.chance().between(0, cluster.timeouts(2)), () -> setLeases(watch.group()));
       }
-      cluster.transitions().onTrace(machine, watch, event);
+      cluster.triggers().onTrace(machine.id(), watch, event);
       running.onTrace(watch, event);
       watch.onTrace(event);
     };

@@ -509,6 +509,7 @@ public abstract class Machine
     Watch watch = Objects.requireNonNull(process).storage().watch(group);
     if (watch != null) {
       watch.onSend(message);
+      RacingReads.maybeRead(this, watch, message);
     }
   }
 }

@@ -20,6 +20,16 @@ import java.util.stream.Collectors;
  * <p>Two runs of one seed have the same hash, or something in them is not determined by the seed.
  */
 public final class Trace {
+  /** Sees each event as it happens. */
+  public interface Observer {
+    void on(String what, long member, Object detail);
+  }
+
+  /** A detail that names its event more precisely than the kind does. */
+  public interface Marked {
+    String mark();
+  }
+
   private static final int KEPT = 2_000;
   private static final int SHOWN_COMMANDS = 3;
 
@@ -28,6 +38,7 @@ public final class Trace {
   private final String[] kinds = new String[KEPT];
   private final long[] members = new long[KEPT];
   private final Object[] details = new Object[KEPT];
+  private Observer observer = (what, member, detail) -> {};
   private Consumer<String> reader;
   private Function<byte[], String> commands = Payloads::describe;
   private long count;
@@ -57,6 +68,11 @@ public final class Trace {
       reader.accept(line(scheduler.now(), what, member, detail));
     }
     count++;
+    observer.on(what, member, detail);
+  }
+
+  public void observe(Observer newObserver) {
+    observer = newObserver;
   }
 
   /** From now on each event is told to somebody as well. */

@@ -20,18 +20,21 @@ final class Jobs implements AutoCloseable {
   private final ArrayDeque<CompletableFuture<SeedResult>> begun = new ArrayDeque<>();
   private final LongFunction<SeedResult> run;
   private final ExecutorService threads;
+  private final Campaign campaign;
+  private final int count;
   private final long end;
   private long next;
 
-  /** Begins with the seeds from {@code first} up to, and without, {@code end}. */
-  Jobs(int count, long first, long end, LongFunction<SeedResult> run) {
+  /**
+   * Runs the campaign's seeds up to, and without, {@code end}. The caller adds each result to it.
+   */
+  Jobs(int count, Campaign campaign, long end, LongFunction<SeedResult> run) {
     this.run = run;
     this.threads = Executors.newFixedThreadPool(count, Jobs::daemon);
-    this.next = first;
+    this.campaign = campaign;
+    this.count = count;
+    this.next = campaign.next();
     this.end = end;
-    while (begun.size() < AHEAD * count && next < end) {
-      begin(next++);
-    }
   }
 
   /** A seed cannot be interrupted, and nobody is to wait for one that is not wanted any more. */
@@ -41,11 +44,11 @@ final class Jobs implements AutoCloseable {
     return thread;
   }
 
-  private void begin(long seed) {
-    begun.add(CompletableFuture.supplyAsync(() -> run.apply(seed), threads));
-  }
-
   boolean hasNext() {
+    while (begun.size() < AHEAD * count && next < end && campaign.isPlanned(next)) {
+      long seed = campaign.seedAt(next++);
+      begun.add(CompletableFuture.supplyAsync(() -> run.apply(seed), threads));
+    }
     return !begun.isEmpty();
   }
 
@@ -55,11 +58,7 @@ final class Jobs implements AutoCloseable {
    * @throws CompletionException with what its run has thrown
    */
   SeedResult next() {
-    SeedResult result = begun.remove().join();
-    if (next < end) {
-      begin(next++);
-    }
-    return result;
+    return begun.remove().join();
   }
 
   /** Drops the seeds that have not begun. */

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.coverage.Marks;
+import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -277,7 +278,7 @@ public final class Simulate implements Callable<Integer> {
 
   /** What goes wrong in this seed. */
   private Profile profile(long seed) {
-    return profiles.get(Math.floorMod(seed, profiles.size()));
+    return profiles.get(Math.floorMod(Reruns.original(seed), profiles.size()));
   }
 
   private Duration duration(Profile profile) {
@@ -374,7 +375,7 @@ public final class Simulate implements Callable<Integer> {
   private int many() throws IOException {
     String lasting = duration == null ? "" : " " + duration;
     String name = profileName + lasting + (subject == null ? "" : " " + className);
-    Campaign campaign = new Campaign(resume, name, firstSeed);
+    Campaign campaign = new Campaign(resume, name, firstSeed, profiles.size() == 1);
     SeedResult failed = carryOn(campaign);
     reportUnexpectedMarks(campaign.report().marks().keySet(), campaign::firstSeedOf);
     if (failed != null) {
@@ -406,7 +407,7 @@ public final class Simulate implements Callable<Integer> {
     Progress progress = new Progress(err(), campaign, end);
     long saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
     long counted = cpuNanos();
-    try (Jobs seeds = new Jobs(jobs, campaign.next(), end, this::run)) {
+    try (Jobs seeds = new Jobs(jobs, campaign, end, this::run)) {
       while (seeds.hasNext()) {
         SeedResult result = seeds.next();
         if (result.violation() != null) {

@@ -26,6 +26,9 @@ final class Hunt {
   /** Seeds that nobody has looked at while the simulator was written. */
   private static final long FIRST_SEED = 1_000_000;
 
+  /** Beyond all recorded seeds. */
+  private static final long BLIND_SEED = 2_000_000;
+
   private static final long SEEDS = 1_000_000;
 
   /** A change to the library alters what a seed does, but the next ones often find the bug too. */
@@ -75,6 +78,7 @@ final class Hunt {
 
   private final PlantedChange change;
   private final Path directory;
+  private boolean isBlind;
 
   /** Keeps classes and output below {@code directory}, which has to be empty. */
   Hunt(PlantedChange change, Path directory) {
@@ -89,9 +93,7 @@ final class Hunt {
    * @throws IllegalStateException if the change does not compile
    */
   Find run(Duration cpuAtMost, Optional<Find> recorded) throws IOException, InterruptedException {
-    if (!PlantedRun.compile(change, directory)) {
-      throw new IllegalStateException(change + ": does not compile");
-    }
+    compile();
     if (recorded.isEmpty()) {
       return search(cpuAtMost, false);
     }
@@ -100,6 +102,21 @@ final class Hunt {
     return replay.isCaught()
         ? replay
         : search(cpuAtMost, profile.equals(Profile.SWARM.name())).after(replay);
+  }
+
+  /** Uses nothing that is known about the bug: half of the time for the swarm, half for mixed. */
+  Find runBlind(Duration cpuAtMost) throws IOException, InterruptedException {
+    compile();
+    isBlind = true;
+    Duration half = cpuAtMost.dividedBy(2);
+    Find inSwarm = run(Profile.SWARM.name(), BLIND_SEED, SEEDS, half);
+    return inSwarm.isCaught() ? inSwarm : run("mixed", BLIND_SEED, SEEDS, half).after(inSwarm);
+  }
+
+  private void compile() throws IOException {
+    if (!PlantedRun.compile(change, directory)) {
+      throw new IllegalStateException(change + ": does not compile");
+    }
   }
 
   private Find search(Duration cpuAtMost, boolean needsSwarm)
@@ -149,7 +166,8 @@ final class Hunt {
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
         // A turn for each profile, or a focused search, is over before the better compiler would
         // pay.
-        "-XX:TieredStopAtLevel=" + (seeds < SEEDS || FOCUSED.containsValue(profile) ? 1 : 4),
+        "-XX:TieredStopAtLevel="
+            + (isBlind || seeds < SEEDS || FOCUSED.containsValue(profile) ? 1 : 4),
         "@" + ScenarioTags.root().resolve("maelstrom/simulator/jvm.options"),
         "-cp",
         directory.resolve("classes") + File.pathSeparator + System.getProperty("java.class.path"),
@@ -157,7 +175,9 @@ final class Hunt {
         "--profile=" + profile,
         // The few stories that last longer would use up the time of all others.
         "--duration="
-            + (FOCUSED.containsValue(profile) ? Profile.named(profile).duration().toSeconds() : 60),
+            + (isBlind || FOCUSED.containsValue(profile)
+                ? Profile.named(profile).duration().toSeconds()
+                : 60),
         "--first-seed=" + first,
         "--seeds=" + seeds);
   }
@@ -205,6 +225,7 @@ final class Hunt {
   }
 
   private Find find(String broken, String profile, long seed, Duration spent) {
+    // A rerun's seed is recorded in the same way, so that it is replayed first the next time.
     long seeds = seed - FIRST_SEED + 1;
     long seconds = Math.max(1, spent.toSeconds());
     return new Find(change.id(), change.story(), broken, profile, seeds, seconds);

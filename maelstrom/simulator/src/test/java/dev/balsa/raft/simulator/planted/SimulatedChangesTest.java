@@ -117,9 +117,11 @@ class SimulatedChangesTest {
 
   private Find hunt(PlantedChange change, Duration cpuAtMost, Finds finds) throws Exception {
     Path own = Files.createTempDirectory(directory, change.id());
+    Hunt hunt = new Hunt(change, own);
     Find find =
-        new Hunt(change, own)
-            .run(cpuAtMost, recorded(change).filter(known -> !known.profile().isEmpty()));
+        Boolean.getBoolean("planted.blind")
+            ? hunt.runBlind(cpuAtMost)
+            : hunt.run(cpuAtMost, recorded(change).filter(known -> !known.profile().isEmpty()));
     synchronized (finds) {
       finds.put(find);
     }

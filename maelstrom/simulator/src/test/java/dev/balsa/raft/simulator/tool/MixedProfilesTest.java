@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.host.Feature;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -120,26 +121,27 @@ class MixedProfilesTest {
   }
 
   @Test
-  void theAmbushRecognizesTheTransitionsOfAShardedCluster() {
+  void faultsAreAimedAtTheStepsOfAShardedCluster() {
     List<String> missing =
         new ArrayList<>(
             List.of(
-                "configuration appended",
-                "configuration committed",
-                "catalog committed",
-                "version committed",
-                "started empty",
-                "snapshot offered",
-                "snapshot installed"));
+                "a configuration is appended",
+                "a configuration commits",
+                "a catalog entry commits",
+                "a typed entry of kind 11 commits",
+                "a replica starts empty",
+                "receive InstallSnapshot",
+                "a snapshot replaces the log"));
     for (long seed = 1; seed <= 20 && !missing.isEmpty(); seed++) {
       SeedResult result =
           ShardedSimulation.of(new TallyService(false, false, 2))
               .upgradeFrom(new TallyService(false, false, 1))
               .faults(Faults.exactly("ambush 0 10000000000 " + seed))
               .duration(SHORT)
-              .trace(line -> missing.removeIf(kind -> line.contains(kind + " in group")))
               .run(seed);
       assertThat(result.violation()).as("seed %s", seed).isNull();
+      assertThat(result.marks()).contains("a fault hits a transition");
+      missing.removeIf(mark -> result.marks().contains(Marks.TARGET + mark));
     }
     assertThat(missing).isEmpty();
   }

@@ -136,11 +136,27 @@ class SimulateTest {
 
   @Test
   @Tag("slow")
-  void seedsSideBySideComeToTheSame() {
-    assertThat(simulate("--seeds", "20", "--duration", "3", "--hashes")).isZero();
+  void seedsAndRerunsAreTheSameWithJobsAfterAResumeAndAlone(@TempDir Path directory) {
+    String common = "--duration 3 --hashes --seeds ";
+    assertThat(simulate((common + 30).split(" "))).isZero();
     String alone = withoutTimes(out.toString());
-    assertThat(simulate("--seeds", "20", "--duration", "3", "--hashes", "--jobs", "3")).isZero();
-    assertThat(withoutTimes(out.toString())).isEqualTo(alone).hasLineCount(21);
+    assertThat(simulate((common + "30 --jobs 3").split(" "))).isZero();
+    assertThat(withoutTimes(out.toString())).isEqualTo(alone).hasLineCount(31);
+
+    String resume = " --resume " + directory.resolve("state");
+    assertThat(simulate((common + 10 + resume).split(" "))).isZero();
+    assertThat(simulate((common + 30 + resume).split(" "))).isZero();
+    assertThat(alone).endsWith(withoutTimes(out.toString()));
+
+    String[] rerun =
+        alone
+            .lines()
+            .filter(line -> line.matches("\\d{19} .*"))
+            .findFirst()
+            .orElseThrow()
+            .split(" ");
+    assertThat(simulate("--duration", "3", "--seed", rerun[0])).isZero();
+    assertThat(lastLine()).isEqualTo("trace hash " + rerun[1]);
   }
 
   @Test
