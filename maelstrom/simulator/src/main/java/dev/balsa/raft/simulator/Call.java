@@ -21,6 +21,10 @@ import java.util.function.Function;
  */
 public final class Call<M, R, I, O> {
   private final I input;
+
+  /** What reports print for it: the typed command if there is one, otherwise the input. */
+  private final Object subject;
+
   private final byte[] command;
   private final Function<? super R, ? extends O> result;
   private final Function<? super M, ? extends O> query;
@@ -34,11 +38,13 @@ public final class Call<M, R, I, O> {
 
   private Call(
       I input,
+      Object subject,
       byte[] command,
       Function<? super R, ? extends O> result,
       Function<? super M, ? extends O> query,
       Request<M, R, O> request,
       boolean isRetried) {
+    this.subject = subject;
     this.request = request;
     this.isRetried = isRetried;
     this.input = Objects.requireNonNull(input, "input");
@@ -57,7 +63,8 @@ public final class Call<M, R, I, O> {
   public static <M, R, I, O> Call<M, R, I, O> command(
       I input, byte[] command, Function<? super R, ? extends O> output) {
     Objects.requireNonNull(command, "command");
-    return new Call<>(input, command, Objects.requireNonNull(output, "output"), null, null, false);
+    return new Call<>(
+        input, input, command, Objects.requireNonNull(output, "output"), null, null, false);
   }
 
   /**
@@ -68,7 +75,8 @@ public final class Call<M, R, I, O> {
    */
   public static <M, R, I, O> Call<M, R, I, O> read(
       I input, Function<? super M, ? extends O> output) {
-    return new Call<>(input, null, null, Objects.requireNonNull(output, "output"), null, false);
+    return new Call<>(
+        input, input, null, null, Objects.requireNonNull(output, "output"), null, false);
   }
 
   /**
@@ -82,13 +90,15 @@ public final class Call<M, R, I, O> {
   public static <M, R, I, O> Call<M, R, I, O> request(
       I input, Function<Replica<M, R>, CompletableFuture<? extends O>> attempt) {
     Objects.requireNonNull(attempt, "attempt");
-    return new Call<>(input, null, null, null, (replica, slot) -> attempt.apply(replica), false);
+    return new Call<>(
+        input, input, null, null, null, (replica, slot) -> attempt.apply(replica), false);
   }
 
   /** Proposes to a typed state machine, as {@link TypedClient#propose} does: one attempt. */
   public static <M, C, V, I, O> Call<M, Applied<V>, I, O> typed(
       I input, Codec<C> codec, C command, Function<? super V, ? extends O> output) {
-    return viaClient(input, codec, (client, slot) -> client.propose(command), output, false);
+    return viaClient(
+        input, codec, command, (client, slot) -> client.propose(command), output, false);
   }
 
   /**
@@ -100,7 +110,7 @@ public final class Call<M, R, I, O> {
   public static <M, C, V, I, O> Call<M, Applied<V>, I, O> once(
       I input, Codec<C> codec, String key, C command, Function<? super V, ? extends O> output) {
     return viaClient(
-        input, codec, (client, slot) -> client.proposeOnce(key, command), output, true);
+        input, codec, command, (client, slot) -> client.proposeOnce(key, command), output, true);
   }
 
   /**
@@ -109,13 +119,15 @@ public final class Call<M, R, I, O> {
    */
   public static <M, C, V, I, O> Call<M, Applied<V>, I, O> inSession(
       I input, Codec<C> codec, C command, Function<? super V, ? extends O> output) {
-    return viaClient(input, codec, (client, slot) -> slot.propose(client, command), output, true);
+    return viaClient(
+        input, codec, command, (client, slot) -> slot.propose(client, command), output, true);
   }
 
   @SuppressWarnings("unchecked") // a state machine has one type of commands and one of results
   private static <M, C, V, I, O> Call<M, Applied<V>, I, O> viaClient(
       I input,
       Codec<C> codec,
+      C command,
       BiFunction<TypedClient<C, V>, ClientSession.Slot, CompletableFuture<Applied<V>>> propose,
       Function<? super V, ? extends O> output,
       boolean isRetried) {
@@ -129,7 +141,7 @@ public final class Call<M, R, I, O> {
               .apply(client.withRetryTime(Duration.ZERO), slot)
               .thenApply(applied -> output.apply(applied.value()));
         };
-    return new Call<>(input, null, null, null, request, isRetried);
+    return new Call<>(input, command, null, null, null, request, isRetried);
   }
 
   /**
@@ -139,7 +151,11 @@ public final class Call<M, R, I, O> {
    * client's later calls. A read is returned unchanged.
    */
   public Call<M, R, I, O> retried() {
-    return isRead() ? this : new Call<>(input, command, result, null, request, true);
+    return isRead() ? this : new Call<>(input, subject, command, result, null, request, true);
+  }
+
+  Object subject() {
+    return subject;
   }
 
   boolean isRetried() {

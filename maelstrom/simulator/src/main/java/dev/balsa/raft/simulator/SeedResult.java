@@ -102,17 +102,13 @@ public record SeedResult(
   }
 
   /** What a run must bring about to count. */
-  static final int MIN_OPERATIONS = 300;
+  static final int MIN_OPERATIONS = Figures.MIN_OPERATIONS;
 
   private static final int KEPT_LINES = 2_000;
 
   static SeedResult of(
-      long seed,
-      Cluster<?> world,
-      Figures figures,
-      Faults faults,
-      Nemesis nemesis,
-      Judgement judgement) {
+      long seed, Cluster<?> world, Faults faults, Nemesis nemesis, Judgement judgement) {
+    Figures figures = world.figures();
     var violation = world.verdict().violation();
     SortedSet<String> marks = world.marks().reached();
     nemesis.withoutEffect(faults.enabled()).forEach(kind -> marks.add(Marks.NO_EFFECT + kind));
@@ -136,7 +132,7 @@ public record SeedResult(
         figures.reads(),
         figures.refused(),
         figures.unknown(),
-        figures.leaders(),
+        world.leaders(),
         world.crashes(),
         faults(nemesis),
         marks,

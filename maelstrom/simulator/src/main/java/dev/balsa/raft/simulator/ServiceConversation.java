@@ -46,10 +46,9 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   /** What a command's bytes mean. */
   private final Map<ByteBuffer, I> inputs = new LinkedHashMap<>();
 
-  /** By operation: the index in Raft's log behind which it took effect; 0 if nobody knows. */
-  private final List<Long> indexes = new ArrayList<>();
+  /** By the id of their operation in the history. */
+  private final List<ServiceQuestion> called = new ArrayList<>();
 
-  private final List<Boolean> isCommand = new ArrayList<>();
   private final Map<Long, ClientSession> sessions = new TreeMap<>();
 
   /** Whether each entry that a client proposes is one operation, whose index the client learns. */
@@ -103,7 +102,7 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     private final Call<M, R, I, O> call;
     private final ClientSession.Slot slot;
     private Recorder<I, Object>.Call noted;
-    private int id;
+    private long index;
 
     ServiceQuestion(long client, long sequence, Call<M, R, I, O> call) {
       this.slot = sessions.computeIfAbsent(client, none -> new ClientSession()).new Slot(sequence);
@@ -132,52 +131,42 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
     }
 
     @Override
-    public CompletableFuture<?> request(Instance<R> instance) {
-      return call.asRequest().attempt(new Replica<>(instance), slot);
+    public CompletableFuture<Object> request(Instance<R> instance) {
+      return call.asRequest().attempt(new Replica<>(instance), slot).thenApply(output -> output);
     }
 
     @Override
-    public void answered(long nanos, Object output) {
-      noted.ok(nanos, output);
+    public Object output(R result) {
+      return call.output(result);
+    }
+
+    @Override
+    public String describe() {
+      return Payloads.describe(call.subject());
     }
 
     @Override
     public void called(long nanos) {
-      id = isCommand.size();
-      isCommand.add(!call.isRead());
-      indexes.add(0L);
-      noted = recorder.call(client, nanos, call.input());
-      isLogComparable &= !isRequest() && !isRetried();
-      if (call.command() != null) {
-        inputs.put(ByteBuffer.wrap(call.command()), call.input());
+      if (noted == null) {
+        noted = recorder.call(client, nanos, call.input());
+        called.add(this);
+        isLogComparable &= !isRequest() && !isRetried();
+        if (call.command() != null) {
+          inputs.put(ByteBuffer.wrap(call.command()), call.input());
+        }
       }
     }
 
     @Override
-    public void applied(long nanos, long index, R result) {
-      indexes.set(id, index);
-      noted.ok(nanos, call.output(result));
-    }
-
-    @Override
-    public void read(long nanos, long index, Object answer) {
-      indexes.set(id, index);
-      noted.ok(nanos, answer);
-    }
-
-    @Override
-    public void refused(long nanos) {
-      noted.failed(nanos);
-    }
-
-    @Override
-    public void unknown(long nanos) {
-      noted.unknown(nanos);
-    }
-
-    @Override
-    public String toString() {
-      return Payloads.describe(call.input());
+    public void ended(long nanos, Answer answer, boolean mayHaveEffect) {
+      if (answer != null) {
+        index = answer.index();
+        noted.ok(nanos, answer.output());
+      } else if (mayHaveEffect && noted != null) {
+        noted.unknown(nanos);
+      } else if (noted != null) {
+        noted.failed(nanos);
+      }
     }
   }
 
@@ -226,9 +215,10 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   private Function<Operation<I, Object>, LogReplay.Place> places(SortedMap<Long, byte[]> commands) {
     long[] known = commands.keySet().stream().mapToLong(Long::longValue).toArray();
     return operation -> {
-      int found = Arrays.binarySearch(known, indexes.get(operation.id()));
+      ServiceQuestion question = called.get(operation.id());
+      int found = Arrays.binarySearch(known, question.index);
       long upToThere = found < 0 ? -(found + 1) : found + 1;
-      return new LogReplay.Place(upToThere, isCommand.get(operation.id()));
+      return new LogReplay.Place(upToThere, !question.isRead());
     };
   }
 

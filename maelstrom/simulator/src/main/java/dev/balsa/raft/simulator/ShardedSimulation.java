@@ -208,7 +208,7 @@ public final class ShardedSimulation<R> {
     } catch (RuntimeException | AssertionError e) {
       cluster.verdict().violated(Property.NO_FAILURE, Verdict.describe(e));
     }
-    return SeedResult.of(seed, cluster, run.figures(), faults, nemesis, run.judgement())
+    return SeedResult.of(seed, cluster, faults, nemesis, run.judgement())
         .with(run.events(), run.timeline());
   }
 }

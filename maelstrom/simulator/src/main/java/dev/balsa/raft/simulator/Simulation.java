@@ -245,6 +245,7 @@ public final class Simulation<R> {
             conversations,
             members,
             clients,
+            duration.toNanos(),
             digestEvery,
             faults.mustRecover(),
             faults.isWithoutPreVote(),
@@ -266,7 +267,7 @@ public final class Simulation<R> {
       new Ending<>(world, nemesis).check();
     }
     Judgement judgement = judge(world);
-    return SeedResult.of(seed, world, world.figures(), faults, nemesis, judgement);
+    return SeedResult.of(seed, world, faults, nemesis, judgement);
   }
 
   private SeedResult playOperator(long seed, Fleet fleet, List<Strike> strikes) {
@@ -277,7 +278,7 @@ public final class Simulation<R> {
     fleet.begin(nemesis.anyOf(FaultKind.turbulence()));
     nemesis.begin();
     nemesis.run(duration.toNanos());
-    return SeedResult.of(seed, fleet, fleet.figures(), faults, nemesis, Judgement.NONE);
+    return SeedResult.of(seed, fleet, faults, nemesis, Judgement.NONE);
   }
 
   /** Compares what the clients were told with the model, if nothing else is wrong. */

@@ -11,7 +11,7 @@
  * <p>This package and {@link dev.balsa.raft.simulator.kit} are the whole API. Behind it:
  *
  * <pre>{@code
- * nemesis -> { mistake, sharded, story } -> fault -> cluster -> host
+ * nemesis -> { mistake, sharded, story } -> fault -> cluster -> client -> host
  *     -> { network, disk, service } -> { coverage, check, time }
  * }</pre>
  *

@@ -39,6 +39,7 @@ class LayersTest {
               ".story",
               ".fault",
               ".cluster",
+              ".client",
               ".host",
               ".network",
               ".disk",

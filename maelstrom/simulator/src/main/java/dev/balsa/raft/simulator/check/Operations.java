@@ -25,10 +25,6 @@ public final class Operations {
   private final Map<ByteBuffer, Count> commands = new LinkedHashMap<>();
 
   private long told;
-  private long acknowledged;
-  private long reads;
-  private long refused;
-  private long unknown;
   private long open;
   private boolean hasOtherProposers;
 
@@ -72,7 +68,6 @@ public final class Operations {
     /** The command was committed at {@code index} and applied. */
     public void acknowledged(long index) {
       end();
-      acknowledged++;
       count.acknowledged++;
       Entry entry = committed.entry(index);
       if (entry == null) {
@@ -91,7 +86,6 @@ public final class Operations {
     /** The read ran on a state with everything up to {@code index} applied. */
     public void read(long index) {
       end();
-      reads++;
       if (index < toldBefore) {
         verdict.violated(
             Property.LINEARIZABILITY,
@@ -103,7 +97,6 @@ public final class Operations {
     /** It was not and will never be done. */
     public void refused() {
       end();
-      refused++;
       if (count != null) {
         count.refused++;
       }
@@ -112,11 +105,6 @@ public final class Operations {
     /** It may have been done, or be done yet. */
     public void unknown() {
       end();
-      unknown++;
-    }
-
-    public boolean hasEnded() {
-      return ended;
     }
 
     private void end() {
@@ -143,20 +131,6 @@ public final class Operations {
   /** The service has got hold of a node, and may propose commands that are not recorded here. */
   public void allowOtherProposers() {
     hasOtherProposers = true;
-  }
-
-  /** Counts a request that went through the service's own code and succeeded. */
-  public void onRequestSucceeded() {
-    acknowledged++;
-  }
-
-  /** Counts such a request that failed. */
-  public void onRequestFailed(boolean isRefused) {
-    if (isRefused) {
-      refused++;
-    } else {
-      unknown++;
-    }
   }
 
   /** A read is called. */
@@ -204,31 +178,6 @@ public final class Operations {
                 + "x");
       }
     }
-  }
-
-  /** Commands that were acknowledged. */
-  public long acknowledged() {
-    return acknowledged;
-  }
-
-  /** Reads that were answered. */
-  public long reads() {
-    return reads;
-  }
-
-  /** Proposals and reads that succeeded. */
-  public long succeeded() {
-    return acknowledged + reads;
-  }
-
-  /** Operations refused for certain. */
-  public long refused() {
-    return refused;
-  }
-
-  /** Operations that ended without a word on their outcome. */
-  public long unknown() {
-    return unknown;
   }
 
   /** Operations that have not ended. */

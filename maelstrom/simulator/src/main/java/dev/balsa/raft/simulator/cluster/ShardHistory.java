@@ -4,15 +4,13 @@ package dev.balsa.raft.simulator.cluster;
 import dev.balsa.raft.checker.LogReplay;
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.checker.Recorder;
-import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.time.Trace;
+import dev.balsa.raft.simulator.client.Requests;
+import dev.balsa.raft.simulator.client.Requests.Reply;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -60,55 +58,17 @@ final class ShardHistory {
     return reads;
   }
 
-  /** Receives the end of a call: its result, or else its failure. */
-  interface Outcome<T> {
-    void onEnded(@Nullable T result, @Nullable Throwable failure);
-  }
-
-  /** Makes a call that is not part of the history. A crash of the host ends it as unknown. */
-  <T> void call(
-      ShardReplica at, String what, Supplier<CompletableFuture<T>> call, Outcome<T> then) {
-    SimulatedMember<?> member = at.member;
-    CompletableFuture<T> ended = new CompletableFuture<>();
-    var unused =
-        ended.handle(
-            (result, wrapped) -> {
-              Throwable failure =
-                  wrapped instanceof CompletionException ? wrapped.getCause() : wrapped;
-              open--;
-              world
-                  .trace()
-                  .note(
-                      "end",
-                      member.id(),
-                      "group " + group + ": " + what + " " + Trace.outcome(result, failure));
-              if (failure != null
-                  && !isDefinite(failure)
-                  && !(failure instanceof OutcomeUnknownException)) {
-                safety.require(
-                    false, Property.OUTCOMES, what + " ended with " + Verdict.describe(failure));
-              }
-              then.onEnded(result, failure);
-              return what;
-            });
+  /** Makes a call that is not part of the history. */
+  <T> void call(ShardReplica at, String what, Supplier<CompletableFuture<T>> call, Reply<T> then) {
     open++;
-    world.trace().note("call", member.id(), "group " + group + ": " + what);
-    member.onCrash(
-        () -> {
-          if (!ended.isDone()) {
-            ended.completeExceptionally(new OutcomeUnknownException("the member crashed"));
-          }
-        });
-    member.run(
-        () -> {
-          var ignored =
-              call.get()
-                  .handle(
-                      (result, failure) ->
-                          member.isRunning()
-                              && (failure == null
-                                  ? ended.complete(result)
-                                  : ended.completeExceptionally(failure)));
+    Requests.send(
+        world,
+        at.member,
+        "group " + group + ": " + what,
+        call,
+        (result, failure) -> {
+          open--;
+          then.accept(result, failure);
         });
   }
 
@@ -117,7 +77,7 @@ final class ShardHistory {
   }
 
   /** A linearizable read of the count. */
-  void read(ShardReplica at, Supplier<CompletableFuture<Long>> read, Outcome<Long> then) {
+  void read(ShardReplica at, Supplier<CompletableFuture<Long>> read, Reply<Long> then) {
     Recorder<Long, Long>.Call noted = recorder.call(at.member.id(), now(), READ);
     call(
         at,
@@ -128,7 +88,7 @@ final class ShardHistory {
             reads++;
             noted.ok(now(), count);
           }
-          then.onEnded(count, failure);
+          then.accept(count, failure);
         });
   }
 
@@ -138,7 +98,7 @@ final class ShardHistory {
       long command,
       String how,
       Supplier<CompletableFuture<Applied<Long>>> write,
-      Outcome<Applied<Long>> then) {
+      Reply<Applied<Long>> then) {
     Recorder<Long, Long>.Call noted = recorder.call(at.member.id(), now(), command);
     call(
         at,
@@ -155,7 +115,7 @@ final class ShardHistory {
               noted.ok(now(), applied.value());
             }
           }
-          then.onEnded(applied, failure);
+          then.accept(applied, failure);
         });
   }
 

@@ -282,8 +282,9 @@ public final class SimulatedMember<R> extends Machine {
   }
 
   /** A client has asked for something, and got this. */
-  void onRequest(CompletableFuture<?> answer) {
+  <T> CompletableFuture<T> onRequest(CompletableFuture<T> answer) {
     current.onRequest(answer);
+    return answer;
   }
 
   CompletableFuture<Indexed<R>> propose(byte[] command, boolean mayFence) {

@@ -11,7 +11,6 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
-import dev.balsa.raft.simulator.check.Operations;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
@@ -40,6 +39,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
       Supplier<? extends Conversation<R>> conversations,
       int members,
       int clients,
+      long durationNanos,
       int digestEvery,
       boolean mustRecover,
       boolean withoutPreVote,
@@ -47,8 +47,13 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
       Set<Feature> features,
       Wiring wiring) {}
 
-  /** The pace at which operations are to succeed: a run of a minute has enough, and few more. */
-  private static final long NANOS_PER_OPERATION = 165_000_000;
+  /** How many operations are to succeed in a run: enough not to be vacuous, and few more. */
+  private static final long OPERATIONS = 400;
+
+  /** Shorter and longer runs have the pace of these. */
+  private static final long MIN_PACED_NANOS = 30_000_000_000L;
+
+  private static final long MAX_PACED_NANOS = 66_000_000_000L;
 
   /** How long it is at most until another promise is compared with the disk that is to keep it. */
   private static final long INSPECT_PROMISE_NANOS = 40_000_000_000L;
@@ -70,7 +75,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   /** Those who are there: members, who want to be, and who were until a moment ago. */
   private final List<SimulatedMember<R>> members = new ArrayList<>();
 
-  private final List<Client<R>> clients = new ArrayList<>();
+  private final ServiceClients<R> clients;
   private final Operator<R> operator;
   private final Shards shards;
   private final RepairOracle oracle = new RepairOracle(this);
@@ -79,9 +84,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
 
   /** Null unless the run focuses on lease reads. */
   private LeaseScenario leases;
-
-  private long extraClients;
-  private boolean isQuiet;
 
   public World(Setup<R> setup, SeededRandom chance, boolean hasOneKindOfFault) {
     super(
@@ -105,9 +107,8 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     for (int i = 0; i < setup.members; i++) {
       add(true);
     }
-    for (int id = 1; id <= setup.clients; id++) {
-      clients.add(new Client<>(id, this));
-    }
+    long paced = Math.min(Math.max(setup.durationNanos, MIN_PACED_NANOS), MAX_PACED_NANOS);
+    this.clients = new ServiceClients<>(this, setup.clients, paced / OPERATIONS);
     this.operator = new Operator<>(this);
     this.shards = new Shards(this);
   }
@@ -146,7 +147,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   /** Starts members and clients. */
   public void begin() {
     members.forEach(SimulatedMember::start);
-    clients.forEach(Client::thinkAndCall);
+    clients.start(setup.clients);
     shards.begin();
     if (setup.focus.hasLeases()) {
       use(Feature.LEASES);
@@ -159,6 +160,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   @Override
   public void close() {
     super.close();
+    clients.stop();
     if (leases != null) {
       leases.heal();
     }
@@ -177,11 +179,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
 
   public Machines<R> machines() {
     return machines;
-  }
-
-  /** A client number that has not been used. */
-  long newClientId() {
-    return setup.clients + ++extraClients;
   }
 
   public Conversation<R> conversation() {
@@ -206,7 +203,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     return members;
   }
 
-  public List<Client<R>> clients() {
+  public ServiceClients<R> clients() {
     return clients;
   }
 
@@ -243,17 +240,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   /** Whether all harm of this run is of one kind: only then a story's own bounds hold. */
   public boolean hasOneKindOfFault() {
     return hasOneKindOfFault;
-  }
-
-  /**
-   * How long it is until fewer operations have succeeded than there should be, if none does
-   * meanwhile; 0 if it is so already.
-   */
-  long nanosUntilOperationsAreWanted() {
-    if (isQuiet) {
-      return NANOS_PER_OPERATION;
-    }
-    return Math.max(0, checkers.operations().succeeded() * NANOS_PER_OPERATION - scheduler().now());
   }
 
   /**
@@ -365,20 +351,21 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     return latest;
   }
 
+  @Override
   public Figures figures() {
-    Operations operations = checkers.operations();
+    Figures own = clients.figures();
     // Elsewhere they would hide that the service itself was hardly exercised.
-    boolean countsShards = setup.focus != Focus.NONE;
-    return new Figures(
-        operations.acknowledged() + (countsShards ? shards.writes() : 0),
-        operations.reads() + (countsShards ? shards.reads() : 0),
-        operations.refused(),
-        operations.unknown(),
-        checkers.elections().leaders());
+    return setup.focus == Focus.NONE
+        ? own
+        : new Figures(
+            own.acknowledged() + shards.writes(),
+            own.reads() + shards.reads(),
+            own.refused(),
+            own.unknown());
   }
 
-  /** While it is quiet, each client rests after its current burst of calls. */
-  public void setQuiet(boolean quiet) {
-    isQuiet = quiet;
+  @Override
+  public long leaders() {
+    return checkers.elections().leaders();
   }
 }

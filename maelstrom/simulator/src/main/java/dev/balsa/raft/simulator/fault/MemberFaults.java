@@ -208,7 +208,7 @@ public final class MemberFaults {
   public static Runnable flood(World<?> world, SeededRandom chance) {
     long member = Victims.often(world, chance).id();
     for (long calls = chance.logUniform(1, MAX_FLOOD); calls > 0; calls--) {
-      world.clients().get(0).callBesides(member);
+      world.clients().callBesides(member);
     }
     return Fault.BY_ITSELF;
   }

@@ -133,6 +133,14 @@ public abstract class Cluster<M extends Machine> {
   /** The founders, from which the cluster's id follows. */
   public abstract Members bootstrap();
 
+  /** What the workload's clients have achieved. */
+  public abstract Figures figures();
+
+  /** In how many terms a member has led. */
+  public long leaders() {
+    return groups.leaders();
+  }
+
   /** A machine that leads a group; null if none does. */
   public @Nullable M leader() {
     List<M> leaders = members().stream().filter(Machine::leadsAnyGroup).toList();

@@ -3,6 +3,13 @@ package dev.balsa.raft.simulator.host;
 
 import org.jspecify.annotations.NullMarked;
 
-/** What a workload's clients achieved, and in how many terms a member led. */
+/** How many operations of a workload's clients have ended in each way. */
 @NullMarked
-public record Figures(long acknowledged, long reads, long refused, long unknown, long leaders) {}
+public record Figures(long acknowledged, long reads, long refused, long unknown) {
+  /** A run in which fewer operations succeed is vacuous. */
+  public static final int MIN_OPERATIONS = 300;
+
+  public long succeeded() {
+    return acknowledged + reads;
+  }
+}

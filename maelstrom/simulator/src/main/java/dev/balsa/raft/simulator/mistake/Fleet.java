@@ -28,7 +28,7 @@ public final class Fleet extends Cluster<Site> {
   final FoundingChecker foundings = new FoundingChecker(this);
   final CopyChecker copies = new CopyChecker(this);
   final WriteChecker writes = new WriteChecker(this);
-  final Clients clients = new Clients(this);
+  final JournalClients clients = new JournalClients(this);
   final Recovery recovery = new Recovery(this, clients);
 
   /** All that ever existed: the operator deletes none. */
@@ -94,14 +94,18 @@ public final class Fleet extends Cluster<Site> {
       }
       site.mount(emptyVolume(site.id(), Volume.CLUSTER));
     }
-    clients.begin();
+    clients.start(1);
     recovery.requireServed("in a new cluster");
   }
 
+  @Override
   public Figures figures() {
-    long unknown = clients.calls - clients.acknowledged - clients.reads - clients.refused;
-    return new Figures(
-        clients.acknowledged, clients.reads, clients.refused, unknown, foundings.leaders());
+    return clients.figures();
+  }
+
+  @Override
+  public long leaders() {
+    return foundings.leaders();
   }
 
   static Members membersOf(List<Site> hosts) {

@@ -21,9 +21,9 @@ final class Recovery {
   private static final int SETTLE = 20;
 
   private final Fleet fleet;
-  private final Clients clients;
+  private final JournalClients clients;
 
-  Recovery(Fleet fleet, Clients clients) {
+  Recovery(Fleet fleet, JournalClients clients) {
     this.fleet = fleet;
     this.clients = clients;
   }

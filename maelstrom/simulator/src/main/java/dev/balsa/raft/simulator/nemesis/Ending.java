@@ -6,13 +6,11 @@ import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.cluster.Client;
 import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.coverage.RepairMark;
-import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -202,14 +200,11 @@ public final class Ending<R> {
   /** Writes, then reads, at one member, again and again until both succeeded. */
   private final class Probe {
     private final SimulatedMember<R> member;
-    private final Client<R> client;
-    private int tries;
     private boolean wrote;
     private boolean done;
 
     Probe(SimulatedMember<R> member) {
       this.member = member;
-      this.client = world.clients().get(0);
     }
 
     boolean mustServe() {
@@ -218,37 +213,15 @@ public final class Ending<R> {
 
     void write() {
       if (wrote) {
-        read();
-        return;
+        world.clients().read(member.id(), succeeded -> onEnded(succeeded, true));
+      } else {
+        world.clients().write(member.id(), succeeded -> onEnded(succeeded, false));
       }
-      String name = "last write " + ++tries + " at m" + member.id();
-      Conversation.Question<R> question = client.nextCommand();
-      call(() -> client.propose(member, name, question, this::onWritten));
     }
 
-    private void onWritten(boolean succeeded) {
+    private void onEnded(boolean succeeded, boolean isRead) {
       wrote |= succeeded;
-      again();
-    }
-
-    private void read() {
-      String name = "last read " + ++tries + " at m" + member.id();
-      Conversation.Question<R> question = client.nextRead();
-      call(() -> client.read(member, name, question, this::onRead));
-    }
-
-    private void onRead(boolean succeeded) {
-      done |= succeeded;
-      again();
-    }
-
-    private void call(Runnable call) {
-      if (!member.run(call)) {
-        again();
-      }
-    }
-
-    private void again() {
+      done |= succeeded && isRead;
       if (!done) {
         world.scheduler().after(RETRY_NANOS, this::write);
       }

@@ -73,16 +73,8 @@ public interface Conversation<R> {
     }
 
     /** Makes one attempt of a request. */
-    default CompletableFuture<?> request(Instance<R> instance) {
+    default CompletableFuture<Object> request(Instance<R> instance) {
       throw new IllegalStateException("not a request");
-    }
-
-    /** The request was answered. */
-    default void answered(long nanos, Object output) {}
-
-    /** As {@link #refused}, and a retry would be rejected too. */
-    default void rejected(long nanos) {
-      refused(nanos);
     }
 
     /** The answer to a read, from a state. */
@@ -90,19 +82,32 @@ public interface Conversation<R> {
       return null;
     }
 
-    /** It is about to be asked. */
+    /** The model's output for the result of the command. */
+    default Object output(R result) {
+      return null;
+    }
+
+    /** A read or request, as reports print it. */
+    default String describe() {
+      return "read";
+    }
+
+    /** An attempt reaches a member. The first one begins the operation in the history. */
     default void called(long nanos) {}
 
-    /** The command was applied. */
-    default void applied(long nanos, long index, R result) {}
+    /** The client has this answer, or else has given up. */
+    default void ended(long nanos, Answer answer, boolean mayHaveEffect) {}
+  }
 
-    /** The read saw everything up to {@code index}, and was answered. */
-    default void read(long nanos, long index, Object answer) {}
-
-    /** It was not and will never be done. */
-    default void refused(long nanos) {}
-
-    /** It may have been done, or be done yet. */
-    default void unknown(long nanos) {}
+  /**
+   * What a client is told.
+   *
+   * @param index where in the log it took effect; 0 if that is not known
+   */
+  record Answer(long index, Object output) {
+    @Override
+    public String toString() {
+      return Payloads.describe(output) + " at index " + index;
+    }
   }
 }

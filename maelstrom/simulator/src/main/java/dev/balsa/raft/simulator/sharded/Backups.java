@@ -91,7 +91,7 @@ final class Backups {
                 indexes.getOrDefault(shard, -1L) >= index,
                 "the backup lacks index " + index + " of shard " + shard + ", which a client saw"));
     world.operator.live.forEach(operator::use);
-    operator.require(operator.await(() -> world.clients.open == 0), "calls do not end");
+    operator.require(operator.await(() -> world.clients.isIdle()), "calls do not end");
   }
 
   private void add(BackupWriter writer, long group) throws IOException {

@@ -15,6 +15,7 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.simulator.time.MemberClock;
@@ -116,6 +117,11 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   @Override
   public List<Server<R>> members() {
     return allMachines().stream().filter(server -> !server.hasStopped()).toList();
+  }
+
+  @Override
+  public Figures figures() {
+    return clients.figures();
   }
 
   @Override

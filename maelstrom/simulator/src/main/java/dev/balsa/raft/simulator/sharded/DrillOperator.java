@@ -8,6 +8,7 @@ import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Victims;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,6 +27,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class DrillOperator {
+  private static final long WARM_UP_NANOS = 15_000_000_000L;
+
   static final long PATIENCE_MILLIS = 15_000;
 
   private final Deployment<?> world;
@@ -42,9 +45,11 @@ final class DrillOperator {
     world.isDrill = true;
     world.close();
     world.operator.stop();
+    // An early drill would otherwise have little history to lose, and its seed would be vacuous.
+    world.await(WARM_UP_NANOS, () -> world.figures().succeeded() >= Figures.MIN_OPERATIONS);
     world.clients.stop();
     require(
-        await(() -> world.admin.unfinished.isEmpty() && world.clients.open == 0),
+        await(() -> world.admin.unfinished.isEmpty() && world.clients.isIdle()),
         "calls do not end: " + world.admin.unfinished);
     world.passMillis(3_000);
     world.operator.discardsCopies = false;

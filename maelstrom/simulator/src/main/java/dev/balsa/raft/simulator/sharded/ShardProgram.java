@@ -4,15 +4,12 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.OutcomeUnknownException;
-import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.client.Requests;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.Watch;
@@ -27,7 +24,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -97,41 +93,14 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
     return shards().read(shard, machine -> query.apply((ShardObserver<R, M>) machine.observer()));
   }
 
-  /**
-   * Makes a remote caller's call. A crash ends it as unknown; an undocumented failure fails the
-   * seed.
-   */
+  /** {@linkplain Requests#send Sends} an operator's call. The reply is an event of its own. */
   <T> void call(Supplier<CompletableFuture<T>> call, BiConsumer<T, @Nullable Throwable> reply) {
-    CompletableFuture<T> ended = new CompletableFuture<>();
-    Runnable abort =
-        () -> ended.completeExceptionally(new OutcomeUnknownException("the host crashed"));
-    process().onCrash(abort);
-    var unused =
-        ended.whenComplete(
-            (value, failure) -> {
-              process().forget(abort);
-              Throwable cause =
-                  failure instanceof CompletionException ? failure.getCause() : failure;
-              if (cause != null && !(cause instanceof RaftException)) {
-                world
-                    .verdict()
-                    .violated(
-                        Property.OUTCOMES,
-                        "a call on host " + id() + " failed with " + Verdict.describe(cause));
-              }
-              world.after(0, () -> reply.accept(value, cause));
-            });
-    server.runOrHold(
-        () -> {
-          var unusedToo =
-              call.get()
-                  .handle(
-                      (value, failure) ->
-                          isRunning()
-                              && (failure == null
-                                  ? ended.complete(value)
-                                  : ended.completeExceptionally(failure)));
-        });
+    Requests.send(
+        world,
+        server,
+        "an operator's call",
+        call,
+        (value, failure) -> world.after(0, () -> reply.accept(value, failure)));
   }
 
   @Override

@@ -6,7 +6,6 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
-import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.service.Judgement;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -54,15 +53,6 @@ public final class ShardedRun<R> implements AutoCloseable {
 
   public Cluster<?> cluster() {
     return world;
-  }
-
-  public Figures figures() {
-    return new Figures(
-        clients.acknowledged,
-        clients.reads,
-        clients.refused,
-        clients.unknown,
-        world.groups().leaders());
   }
 
   /** Results are checked as they come, so this has only the count of those that were not. */
@@ -117,7 +107,7 @@ public final class ShardedRun<R> implements AutoCloseable {
    */
   public void begin(long millis, Fault turbulence) {
     world.turbulence = turbulence;
-    clients.start(operator.live);
+    clients.start(ShardCallers.CLIENTS);
     operator.start(millis);
     world.resizes.schedule();
     if (upgrades()) {
@@ -149,8 +139,8 @@ public final class ShardedRun<R> implements AutoCloseable {
 
   private List<String> unfinishedCalls() {
     List<String> calls = new ArrayList<>(admin.unfinished);
-    if (clients.open > 0) {
-      calls.add(clients.open + " client calls");
+    if (!clients.isIdle()) {
+      calls.add("client calls");
     }
     return calls.isEmpty()
         ? calls

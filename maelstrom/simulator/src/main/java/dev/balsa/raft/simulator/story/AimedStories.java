@@ -113,8 +113,8 @@ public final class AimedStories {
       if (leader == null || !world.options().preVote() || !world.options().checkQuorum()) {
         return false;
       }
-      world.setQuiet(true);
-      repairLater(() -> world.setQuiet(false));
+      world.clients().setQuiet(true);
+      repairLater(() -> world.clients().setQuiet(false));
       IdSet learners = leader.view().membership().learners();
       SimulatedMember<?> learner =
           learners.isEmpty() ? anyFollower(leader) : world.member(learners.at(0));
@@ -173,7 +173,7 @@ public final class AimedStories {
     }
 
     private void takeSnapshots(SimulatedMember<?> leader) {
-      world.clients().get(0).callBesides(leader.id());
+      world.clients().callBesides(leader.id());
       leader.run(
           () -> {
             var unused = leader.node().takeSnapshot();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.story;
 
-import dev.balsa.raft.simulator.check.Operations;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import org.jspecify.annotations.NullMarked;
@@ -51,7 +51,7 @@ public final class LinkStories {
         return;
       }
       for (long i = 0; i < calls; i++) {
-        world.clients().get(0).callBesides(member.id());
+        world.clients().callBesides(member.id());
       }
       after(STEP_NANOS, () -> load(member, calls, steps - 1, then));
     }
@@ -128,8 +128,8 @@ public final class LinkStories {
     }
 
     private void catchUp(SimulatedMember<?> leader, SimulatedMember<?> follower) {
-      world.setQuiet(true);
-      repairLater(() -> world.setQuiet(false));
+      world.clients().setQuiet(true);
+      repairLater(() -> world.clients().setQuiet(false));
       // Heartbeats take at most a quarter of that.
       repairLater(NetworkFaults.throttle(world, follower, chance.between(12 << 10, 24 << 10), 0));
       for (SimulatedMember<?> other : world.members()) {
@@ -171,16 +171,15 @@ public final class LinkStories {
     }
 
     private void measure(SimulatedMember<?> leader) {
-      Operations operations = world.checkers().operations();
-      long acknowledgedBefore = operations.acknowledged();
-      long unknownBefore = operations.unknown();
+      Figures before = world.clients().figures();
       load(
           leader,
           24,
           150,
           () -> {
-            long acknowledged = operations.acknowledged() - acknowledgedBefore;
-            long unknown = operations.unknown() - unknownBefore;
+            Figures after = world.clients().figures();
+            long acknowledged = after.acknowledged() - before.acknowledged();
+            long unknown = after.unknown() - before.unknown();
             require(
                 4 * unknown < acknowledged,
                 "under overload "

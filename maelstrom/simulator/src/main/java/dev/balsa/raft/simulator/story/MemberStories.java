@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.story;
 
-import dev.balsa.raft.simulator.cluster.Client;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
@@ -131,18 +130,13 @@ public final class MemberStories {
       if (!leader.isLeader() || leader.view().term() > term) {
         return;
       }
-      Client<R> client = all.clients().get(0);
-      Runnable write =
-          () ->
-              client.propose(
-                  leader,
-                  "write after a hand-over that failed",
-                  client.nextCommand(),
-                  succeeded ->
-                      require(
-                          succeeded || !leader.isLeader() || leader.view().term() > term,
-                          "m" + leader.id() + " still takes no proposals"));
-      leader.run(write);
+      all.clients()
+          .write(
+              leader.id(),
+              succeeded ->
+                  require(
+                      succeeded || !leader.isLeader() || leader.view().term() > term,
+                      "m" + leader.id() + " still takes no proposals"));
     }
   }
 

@@ -5,7 +5,6 @@ import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.cluster.Client;
 import dev.balsa.raft.simulator.cluster.MembershipPlan;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
@@ -79,13 +78,7 @@ abstract class Story {
 
   /** Proposes one command at this member. */
   final void write(SimulatedMember<?> member) {
-    write(world, member.id());
-  }
-
-  private static <R> void write(World<R> world, long id) {
-    Client<R> client = world.clients().get(0);
-    SimulatedMember<R> member = world.member(id);
-    member.run(() -> client.propose(member, "aimed write", client.nextCommand(), succeeded -> {}));
+    world.clients().write(member.id(), succeeded -> {});
   }
 
   /** So many election timeouts. Each member draws its own, from that to twice as long. */
