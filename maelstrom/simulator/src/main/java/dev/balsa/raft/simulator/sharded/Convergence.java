@@ -45,13 +45,14 @@ final class Convergence {
     }
     List<String> problems = new ArrayList<>();
     for (ShardInfo shard : catalog) {
-      Membership members = world.placements.of(shard.id());
-      if (shard.phase() != ShardInfo.Phase.READY
-          || !shard.deleting().isEmpty()
-          || shard.version() != version
-          || members.members().size() != shard.replicas().size()
-          || !shard.replicas().stream().allMatch(members::isVoter)) {
-        problems.add(shard + " has " + PlacementChecker.describe(members));
+      for (Membership members : configurations(shard)) {
+        if (shard.phase() != ShardInfo.Phase.READY
+            || !shard.deleting().isEmpty()
+            || shard.version() != version
+            || members.members().size() != shard.replicas().size()
+            || !shard.replicas().stream().allMatch(members::isVoter)) {
+          problems.add(shard + " has " + PlacementChecker.describe(members));
+        }
       }
     }
     for (Server<?> server : world.members()) {
@@ -62,6 +63,22 @@ final class Convergence {
       }
     }
     return problems;
+  }
+
+  /** A restore can undo the newest configuration that was ever committed, so ask each replica. */
+  private List<Membership> configurations(ShardInfo shard) {
+    if (!world.isRewritten || shard.replicas().isEmpty()) {
+      return List.of(world.placements.of(shard.id()));
+    }
+    return shard.replicas().stream()
+        .map(
+            host ->
+                world.member(host).nodes().stream()
+                    .filter(node -> node.group() == shard.id())
+                    .map(node -> node.status().membership())
+                    .findFirst()
+                    .orElse(Membership.NONE))
+        .toList();
   }
 
   private void checkHost(

@@ -34,6 +34,9 @@ final class ShardChecker<S, I, R> {
 
   private record Logged(int hash, Position first) {}
 
+  /** The second byte of a state check's entry, after the format version. */
+  private static final byte STATE_CHECK_KIND = 13;
+
   /** The highest index that a reply has reflected. */
   long seenIndex;
 
@@ -48,6 +51,8 @@ final class ShardChecker<S, I, R> {
 
   /** Whether restored replicas may have different entries after {@link #keptIndex}. */
   private boolean mayFork;
+
+  private boolean isRestored;
 
   /** The checkpoints of databases that the newer release has opened. */
   final List<FileImage> upgradedCheckpoints = new ArrayList<>();
@@ -83,6 +88,7 @@ final class ShardChecker<S, I, R> {
   /** Some replicas have been restored to this index, and others to a later one. */
   void onRestoredTo(long index) {
     keep(index);
+    isRestored = true;
     mayFork = lastEntryUpTo(Long.MAX_VALUE) > index;
     if (mayFork) {
       world.marks().on(Excuse.HISTORY_REWRITTEN);
@@ -133,13 +139,20 @@ final class ShardChecker<S, I, R> {
       world.marks().on(Excuse.OUTDATED_REPLAY);
       return;
     }
+    if (isRestored && entry[1] == STATE_CHECK_KIND) {
+      // A former replica may log one before it learns that the shard has moved. It changes no
+      // state, so it is not the shard's history, and a later command may have its index.
+      return;
+    }
     int hash = Arrays.hashCode(entry);
     if (at.index() > lastEntryUpTo(Long.MAX_VALUE)) {
       log.put(at.index(), new Logged(hash, at));
       checkTime(at);
     }
     Logged known = log.get(at.index());
-    if (known == null || known.hash() != hash || previous != lastEntryUpTo(at.index() - 1)) {
+    if (known == null
+        || known.hash() != hash
+        || lastEntryUpTo(previous) != lastEntryUpTo(at.index() - 1)) {
       violated(
           Property.STATE_MACHINE_SAFETY,
           at,
