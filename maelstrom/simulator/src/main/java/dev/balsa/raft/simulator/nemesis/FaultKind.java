@@ -22,30 +22,17 @@ import dev.balsa.raft.simulator.story.ElectionStories;
 import dev.balsa.raft.simulator.story.HeldBackWrite;
 import dev.balsa.raft.simulator.story.IdleConnections;
 import dev.balsa.raft.simulator.story.LinkStories;
-import dev.balsa.raft.simulator.story.MemberStories.FullMajority;
-import dev.balsa.raft.simulator.story.MemberStories.KilledForever;
-import dev.balsa.raft.simulator.story.MemberStories.PausedMajority;
-import dev.balsa.raft.simulator.story.MemberStories.RollingKill;
-import dev.balsa.raft.simulator.story.MemberStories.StalledLeader;
-import dev.balsa.raft.simulator.story.MemberStories.VainTransfer;
+import dev.balsa.raft.simulator.story.MemberStories;
 import dev.balsa.raft.simulator.story.MembershipStories;
-import dev.balsa.raft.simulator.story.MembershipStories.Outcast;
-import dev.balsa.raft.simulator.story.MembershipStories.Succession;
-import dev.balsa.raft.simulator.story.MembershipStories.UnheardPromotion;
 import dev.balsa.raft.simulator.story.NetworkStories;
-import dev.balsa.raft.simulator.story.NetworkStories.BrokenTriangle;
-import dev.balsa.raft.simulator.story.NetworkStories.DeafLeader;
-import dev.balsa.raft.simulator.story.NetworkStories.Flapping;
-import dev.balsa.raft.simulator.story.NetworkStories.Hub;
-import dev.balsa.raft.simulator.story.NetworkStories.LostLeader;
-import dev.balsa.raft.simulator.story.NetworkStories.OldMail;
-import dev.balsa.raft.simulator.story.NetworkStories.StaleHub;
+import dev.balsa.raft.simulator.story.Story;
 import dev.balsa.raft.simulator.story.Upgrade;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The fault table: every kind that a run can have, with how often and how long. */
@@ -78,7 +65,7 @@ public enum FaultKind {
   CRASH(often(), moment(), MemberFaults::crash),
   LEADER_CRASH(often(), moment(), MemberFaults::leaderCrash),
   CRASH_AT_IO(often(), moment(), MemberFaults::crashAtIo),
-  UPGRADE(rarely(), minutes(), service((world, chance) -> new Upgrade(world, chance).begin())),
+  UPGRADE(rarely(), minutes(), story(Upgrade::new)),
   KILL_LOOP(seldom(), seconds(), MemberFaults::killLoop),
   POWER_CUT(rarely(), moment(), MemberFaults::powerCut),
   TORN_POWER_CUT(rarely(), moment(), MemberFaults::tornPowerCut),
@@ -133,11 +120,9 @@ public enum FaultKind {
   HASTY_CHANGE(rarely(), moment(), service(MembershipStories::hastyChange)),
   LEADER_REMOVAL(rarely(), moment(), service(MembershipStories::leaderRemoval)),
   STRANGER(rarely(), moment(), service(MembershipStories::stranger)),
-  OUTCAST(rarely(), minutes(), service((world, chance) -> new Outcast(world, chance).begin())),
-  UNHEARD_PROMOTION(
-      rarely(), minutes(), service((world, chance) -> new UnheardPromotion(world, chance).begin())),
-  SUCCESSION(
-      rarely(), minutes(), service((world, chance) -> new Succession(world, chance).begin())),
+  OUTCAST(rarely(), minutes(), story(MembershipStories.Outcast::new)),
+  UNHEARD_PROMOTION(rarely(), minutes(), story(MembershipStories.UnheardPromotion::new)),
+  SUCCESSION(rarely(), minutes(), story(MembershipStories.Succession::new)),
 
   // Leadership.
   TRANSFER(often(), moment(), service(MemberFaults::transfer).or(shards(ShardFaults::transfer))),
@@ -145,36 +130,28 @@ public enum FaultKind {
 
   // Told alone: what a cluster owes in them it owes only if nothing else is wrong, or it is a part
   // of others.
-  LOST_LEADER(soon(), minutes(), service((world, chance) -> new LostLeader(world, chance).begin())),
-  DEAF_LEADER(soon(), minutes(), service((world, chance) -> new DeafLeader(world, chance).begin())),
+  LOST_LEADER(soon(), minutes(), story(NetworkStories.LostLeader::new)),
+  DEAF_LEADER(soon(), minutes(), story(NetworkStories.DeafLeader::new)),
   DEAF_FOLLOWER(soon(), minutes(), service(NetworkStories::deafFollower)),
   MUTE_FOLLOWER(soon(), minutes(), service(NetworkStories::muteFollower)),
-  ONLY_HUB(soon(), minutes(), service((world, chance) -> new Hub(world, chance).begin())),
-  BROKEN_TRIANGLE(
-      soon(), minutes(), service((world, chance) -> new BrokenTriangle(world, chance).begin())),
-  STALE_HUB(soon(), minutes(), service((world, chance) -> new StaleHub(world, chance).begin())),
+  ONLY_HUB(soon(), minutes(), story(NetworkStories.Hub::new)),
+  BROKEN_TRIANGLE(soon(), minutes(), story(NetworkStories.BrokenTriangle::new)),
+  STALE_HUB(soon(), minutes(), story(NetworkStories.StaleHub::new)),
   LONG_BRIDGE(soon(), minutes(), service(NetworkStories::longBridge)),
   LONG_RING(soon(), minutes(), service(NetworkStories::longRing)),
-  LONG_FLAPPING(soon(), minutes(), service((world, chance) -> new Flapping(world, chance).begin())),
-  OLD_MAIL(soon(), seconds(), service((world, chance) -> new OldMail(world, chance).begin())),
+  LONG_FLAPPING(soon(), minutes(), story(NetworkStories.Flapping::new)),
+  OLD_MAIL(soon(), seconds(), story(NetworkStories.OldMail::new)),
   STORM(soon(), minutes(), service(NetworkStories::storm)),
-  ROLLING_KILL(
-      soon(), minutes(), service((world, chance) -> new RollingKill(world, chance).begin())),
-  PAUSED_MAJORITY(
-      soon(), minutes(), service((world, chance) -> new PausedMajority(world, chance).begin())),
-  KILLED_FOREVER(
-      soon(), minutes(), service((world, chance) -> new KilledForever(world, chance).begin())),
-  VAIN_TRANSFER(
-      soon(), seconds(), service((world, chance) -> new VainTransfer<>(world, chance).begin())),
-  STALLED_LEADER(
-      soon(), halfMinute(), service((world, chance) -> new StalledLeader(world, chance).begin())),
+  ROLLING_KILL(soon(), minutes(), story(MemberStories.RollingKill::new)),
+  PAUSED_MAJORITY(soon(), minutes(), story(MemberStories.PausedMajority::new)),
+  KILLED_FOREVER(soon(), minutes(), story(MemberStories.KilledForever::new)),
+  VAIN_TRANSFER(soon(), seconds(), story(MemberStories.VainTransfer::new)),
+  STALLED_LEADER(soon(), halfMinute(), story(MemberStories.StalledLeader::new)),
   LONG_PAUSE(soon(), halfMinute(), MemberFaults::leaderPause),
   FLOOD(soon(), moment(), service(MemberFaults::flood)),
-  IDLE_CONNECTIONS(
-      soon(), halfMinute(), service((world, chance) -> new IdleConnections(world, chance).begin())),
+  IDLE_CONNECTIONS(soon(), halfMinute(), story(IdleConnections::new)),
   CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
-  FULL_MAJORITY(
-      soon(), halfMinute(), service((world, chance) -> new FullMajority(world, chance).begin())),
+  FULL_MAJORITY(soon(), halfMinute(), story(MemberStories.FullMajority::new)),
   STALE_REPLIES(soon(), minutes(), NetworkFaults::staleReplies),
   LATE_REQUESTS(soon(), seconds(), NetworkFaults::lateRequests),
   SLOW_SNAPSHOTS(soon(), minutes(), NetworkFaults::slowSnapshots),
@@ -203,53 +180,19 @@ public enum FaultKind {
   AMBUSH(soon(), seconds(), Ambush::begin),
 
   // Scenarios with bounds of their own.
-  FORWARDED_TWICE(
-      soon(),
-      seconds(),
-      service((world, chance) -> new AimedStories.ForwardedTwice(world, chance).begin())),
-  RETRIED_READS(
-      soon(),
-      tenSeconds(),
-      service((world, chance) -> new AimedStories.RetriedReads(world, chance).begin())),
-  RETURNING_LEARNER(
-      soon(),
-      halfMinute(),
-      service((world, chance) -> new AimedStories.ReturningLearner(world, chance).begin())),
-  OVERTAKEN_SNAPSHOT(
-      soon(),
-      briefly(),
-      service((world, chance) -> new AimedStories.OvertakenSnapshot(world, chance).begin())),
-  REMOVED_IN_NEWER_TERM(
-      soon(),
-      tenSeconds(),
-      service((world, chance) -> new ElectionStories.RemovedInNewerTerm(world, chance).begin())),
-  STALE_SUFFIX(
-      soon(),
-      seconds(),
-      service((world, chance) -> new ElectionStories.StaleSuffix(world, chance).begin())),
-  STALLED_TRANSFER(
-      soon(),
-      tenSeconds(),
-      service((world, chance) -> new ElectionStories.StalledTransfer(world, chance).begin())),
-  HELD_BACK_WRITE(
-      soon(), briefly(), service((world, chance) -> new HeldBackWrite(world, chance).begin())),
+  FORWARDED_TWICE(soon(), seconds(), story(AimedStories.ForwardedTwice::new)),
+  RETRIED_READS(soon(), tenSeconds(), story(AimedStories.RetriedReads::new)),
+  RETURNING_LEARNER(soon(), halfMinute(), story(AimedStories.ReturningLearner::new)),
+  OVERTAKEN_SNAPSHOT(soon(), briefly(), story(AimedStories.OvertakenSnapshot::new)),
+  REMOVED_IN_NEWER_TERM(soon(), tenSeconds(), story(ElectionStories.RemovedInNewerTerm::new)),
+  STALE_SUFFIX(soon(), seconds(), story(ElectionStories.StaleSuffix::new)),
+  STALLED_TRANSFER(soon(), tenSeconds(), story(ElectionStories.StalledTransfer::new)),
+  HELD_BACK_WRITE(soon(), briefly(), story(HeldBackWrite::new)),
   FULL_COPY_ON_WRITE(soon(), briefly(), DiskFaults::fullCopyOnWrite),
-  HUNG_LEADER(
-      soon(),
-      halfMinute(),
-      service((world, chance) -> new LinkStories.HungLeader(world, chance).begin())),
-  SILENT_SENDER(
-      soon(),
-      halfMinute(),
-      service((world, chance) -> new LinkStories.SilentSender(world, chance).begin())),
-  SLOW_CATCH_UP(
-      soon(),
-      halfMinute(),
-      service((world, chance) -> new LinkStories.SlowCatchUp(world, chance).begin())),
-  OVERLOAD(
-      soon(),
-      tenSeconds(),
-      service((world, chance) -> new LinkStories.Overload(world, chance).begin())),
+  HUNG_LEADER(soon(), halfMinute(), story(LinkStories.HungLeader::new)),
+  SILENT_SENDER(soon(), halfMinute(), story(LinkStories.SilentSender::new)),
+  SLOW_CATCH_UP(soon(), halfMinute(), story(LinkStories.SlowCatchUp::new)),
+  OVERLOAD(soon(), tenSeconds(), story(LinkStories.Overload::new)),
 
   // Procedures: an operator's work of several steps. They run one after the other.
   EMPTY_MEMBERS(soon(), moment(), Mistake.EMPTY_MEMBERS),
@@ -328,6 +271,10 @@ public enum FaultKind {
   private static Fault service(BiFunction<World<?>, SeededRandom, Runnable> fault) {
     return (cluster, chance) ->
         cluster instanceof World<?> world ? fault.apply(world, chance) : null;
+  }
+
+  private static Fault story(Supplier<Story> story) {
+    return service((world, chance) -> story.get().begin(world, chance));
   }
 
   /** A fault that needs the hosts of a {@link Deployment}. */

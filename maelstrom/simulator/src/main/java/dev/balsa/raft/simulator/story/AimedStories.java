@@ -9,10 +9,8 @@ import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.simulator.cluster.MembershipPlan;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.network.Frame;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -31,10 +29,6 @@ public final class AimedStories {
    */
   public static final class ForwardedTwice extends Story {
     private @Nullable Frame forwarded;
-
-    public ForwardedTwice(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
 
     @Override
     boolean tell() {
@@ -71,23 +65,14 @@ public final class AimedStories {
   }
 
   /** An isolated follower's reads are retried, and each must still end by its own deadline. */
-  public static final class RetriedReads extends Story {
-    public RetriedReads(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
+  public static final class RetriedReads extends SettledStory {
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> follower = anyFollower(leader);
       repairLater(NetworkFaults.isolate(world, follower));
       for (int i = 0; i < 16; i++) {
         after(chance.between(0, timeouts(3)), () -> follower.run(() -> read(follower)));
       }
-      return true;
     }
 
     private void read(SimulatedMember<?> member) {
@@ -102,17 +87,14 @@ public final class AimedStories {
    * A learner misses entries, and returns when the group sleeps. It does not campaign, so only the
    * leader's host can wake the group for it.
    */
-  public static final class ReturningLearner extends Story {
-    public ReturningLearner(World<?> world, SeededRandom chance) {
-      super(world, chance);
+  public static final class ReturningLearner extends SettledStory {
+    @Override
+    boolean applies(SimulatedMember<?> leader) {
+      return world.options().preVote() && world.options().checkQuorum();
     }
 
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null || !world.options().preVote() || !world.options().checkQuorum()) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       world.clients().setQuiet(true);
       repairLater(() -> world.clients().setQuiet(false));
       IdSet learners = leader.view().membership().learners();
@@ -125,7 +107,6 @@ public final class AimedStories {
       }
       // The group sleeps by then.
       after(timeouts(6), () -> cutOff(leader, learner));
-      return true;
     }
 
     private void cutOff(SimulatedMember<?> leader, SimulatedMember<?> learner) {
@@ -150,17 +131,9 @@ public final class AimedStories {
   }
 
   /** The leader takes a newer snapshot while a follower's fetch of the older one stalls. */
-  public static final class OvertakenSnapshot extends Story {
-    public OvertakenSnapshot(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
+  public static final class OvertakenSnapshot extends SettledStory {
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> follower = anyFollower(leader);
       world.network().setSilent(leader.id(), true);
       repairLater(() -> world.network().setSilent(leader.id(), false));
@@ -169,7 +142,6 @@ public final class AimedStories {
             var unused = follower.node().restoreFromLeader();
           });
       takeSnapshots(leader);
-      return true;
     }
 
     private void takeSnapshots(SimulatedMember<?> leader) {

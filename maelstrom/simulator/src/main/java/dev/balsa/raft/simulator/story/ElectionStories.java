@@ -6,9 +6,7 @@ import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.TimeoutNow;
 import dev.balsa.raft.simulator.cluster.MembershipPlan;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import org.jspecify.annotations.NullMarked;
 
 /** Scenarios that lose selected messages around a change of leader. */
@@ -17,17 +15,14 @@ public final class ElectionStories {
   private ElectionStories() {}
 
   /** A member reaches a newer term unnoticed, is removed, and then answers the leader. */
-  public static final class RemovedInNewerTerm extends Story {
-    public RemovedInNewerTerm(World<?> world, SeededRandom chance) {
-      super(world, chance);
+  public static final class RemovedInNewerTerm extends SettledStory {
+    @Override
+    boolean applies(SimulatedMember<?> leader) {
+      return leader.view().membership().voters().size() >= 3;
     }
 
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null || leader.view().membership().voters().size() < 3) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       long id = anyFollower(leader).id();
       long term = leader.view().term();
       drop(
@@ -44,7 +39,6 @@ public final class ElectionStories {
             var unused = leader.node().transferLeadership(id);
           });
       after(timeouts(2), () -> remove(id));
-      return true;
     }
 
     private void remove(long id) {
@@ -60,17 +54,9 @@ public final class ElectionStories {
    * A deposed leader returns with uncommitted entries and gets only empty appends. These match its
    * log without truncating it.
    */
-  public static final class StaleSuffix extends Story {
-    public StaleSuffix(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
+  public static final class StaleSuffix extends SettledStory {
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       Runnable reconnect = NetworkFaults.isolate(world, leader);
       repairLater(reconnect);
       write(leader);
@@ -80,19 +66,14 @@ public final class ElectionStories {
                   && message instanceof AppendEntries append
                   && !append.entries().isEmpty());
       requireSuccessor(leader, SOMEDAY, next -> reconnect.run());
-      return true;
     }
   }
 
   /** The leader's disk stalls, and its transfer of leadership is lost. */
   public static final class StalledTransfer extends Story {
-    public StalledTransfer(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
     boolean tell() {
-      Runnable end = new MemberStories.StalledLeader(world, chance).begin();
+      Runnable end = new MemberStories.StalledLeader().begin(world, chance);
       if (end == null) {
         return false;
       }

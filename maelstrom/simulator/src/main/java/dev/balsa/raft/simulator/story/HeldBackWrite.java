@@ -7,8 +7,6 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -22,10 +20,6 @@ import org.jspecify.annotations.NullMarked;
 public final class HeldBackWrite extends Story {
   /** More than a simulated segment holds. */
   private static final int COMMAND_BYTES = 40 << 10;
-
-  public HeldBackWrite(World<?> world, SeededRandom chance) {
-    super(world, chance);
-  }
 
   @Override
   boolean tell() {

@@ -4,31 +4,20 @@ package dev.balsa.raft.simulator.story;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.time.SeededRandom;
 
 /**
  * A thousand connect to each member, say who they are, and never another word. Those that do not
  * get so far are the transport's alone, which is simulated here: the real one has tests of its own.
  */
-public final class IdleConnections extends Story {
+public final class IdleConnections extends SettledStory {
   private static final int COUNT = 1_000;
   private static final long LONGEST_GAP = 10_000_000;
 
-  public IdleConnections(World<?> world, SeededRandom chance) {
-    super(world, chance);
-  }
-
   @Override
-  boolean tell() {
-    SimulatedMember<?> leader = settledLeader();
-    if (leader == null) {
-      return false;
-    }
+  void tell(SimulatedMember<?> leader) {
     connect(1);
     requireSteady(leader, "strangers connect and fall silent");
     requireProgress(10);
-    return true;
   }
 
   private void connect(int number) {

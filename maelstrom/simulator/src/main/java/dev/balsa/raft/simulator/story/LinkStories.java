@@ -3,11 +3,9 @@ package dev.balsa.raft.simulator.story;
 
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.host.Machine;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import org.jspecify.annotations.NullMarked;
 
 /** Slow links and slow members, with the bounds that a group should keep under them. */
@@ -19,31 +17,23 @@ public final class LinkStories {
 
   /** The leader's apply hangs. It serves nobody, so another member should lead. */
   public static final class HungLeader extends Loaded {
-    public HungLeader(World<?> world, SeededRandom chance) {
-      super(world, chance);
+    @Override
+    boolean applies(SimulatedMember<?> leader) {
+      return !world.options().applyOnLoop();
     }
 
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null || world.options().applyOnLoop()) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       leader.slowApply(Machine.HANGS);
       repairLater(() -> leader.slowApply(0));
       // Only a command can hang in apply, and the clients may be sending none.
       load(leader, 2, 20, () -> {});
       requireSuccessor(leader, SOMEDAY, next -> {});
-      return true;
     }
   }
 
   /** A story that adds calls of its own to those of the clients. */
-  private abstract static class Loaded extends Story {
-    Loaded(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
+  private abstract static class Loaded extends SettledStory {
     /** Makes so many calls at the member in each of so many steps. */
     final void load(SimulatedMember<?> member, long calls, long steps, Runnable then) {
       if (steps == 0) {
@@ -77,19 +67,10 @@ public final class LinkStories {
 
   /** The leader falls silent while a follower fetches its snapshot. The others should go on. */
   public static final class SilentSender extends Loaded {
-    public SilentSender(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> follower = anyFollower(leader);
       leaveBehind(leader, follower, () -> awaitFetch(follower));
-      return true;
     }
 
     private void awaitFetch(SimulatedMember<?> follower) {
@@ -112,19 +93,15 @@ public final class LinkStories {
    * The follower that the quorum needs catches up over a slow link. That should cost no election.
    */
   public static final class SlowCatchUp extends Loaded {
-    public SlowCatchUp(World<?> world, SeededRandom chance) {
-      super(world, chance);
+    @Override
+    boolean applies(SimulatedMember<?> leader) {
+      return world.options().preVote();
     }
 
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null || !world.options().preVote()) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> follower = anyFollower(leader);
       leaveBehind(leader, follower, () -> catchUp(leader, follower));
-      return true;
     }
 
     private void catchUp(SimulatedMember<?> leader, SimulatedMember<?> follower) {
@@ -154,20 +131,11 @@ public final class LinkStories {
 
   /** More commands arrive than the leader's links carry. The excess should be refused. */
   public static final class Overload extends Loaded {
-    public Overload(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       repairLater(NetworkFaults.throttle(world, leader, chance.between(12 << 10, 24 << 10), 0));
       // Up to ten times the capacity. What is admitted before that shows takes seconds to drain.
       load(leader, 24, 300, () -> measure(leader));
-      return true;
     }
 
     private void measure(SimulatedMember<?> leader) {

@@ -7,7 +7,6 @@ import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.DiskFaults;
 import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.List;
 
@@ -18,10 +17,6 @@ public final class MemberStories {
   /** rolling-kills: one after the other is killed, every two seconds. */
   public static final class RollingKill extends Story {
     private static final long PERIOD = 2_000_000_000;
-
-    public RollingKill(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
 
     @Override
     boolean tell() {
@@ -39,10 +34,6 @@ public final class MemberStories {
 
   /** majority-paused: a majority stands still, long enough to be given up, and goes on. */
   public static final class PausedMajority extends Story {
-    public PausedMajority(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
     boolean tell() {
       Runnable resume = MemberFaults.majorityPause(world, chance);
@@ -65,10 +56,6 @@ public final class MemberStories {
   public static final class KilledForever extends Story {
     /** What a log keeps in reserve, which is much where little is written. */
     private static final long SPARE_BYTES = 1 << 20;
-
-    public KilledForever(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
 
     @Override
     boolean tell() {
@@ -98,21 +85,9 @@ public final class MemberStories {
    * failed-leadership-transfer: leadership is to go to somebody who dies, or is cut off, and writes
    * go on soon.
    */
-  public static final class VainTransfer<R> extends Story {
-    private final World<R> all;
-
-    public VainTransfer(World<R> world, SeededRandom chance) {
-      super(world, chance);
-      this.all = world;
-    }
-
+  public static final class VainTransfer extends SettledStory {
     @Override
-    boolean tell() {
-      SimulatedMember<?> settled = settledLeader();
-      if (settled == null) {
-        return false;
-      }
-      SimulatedMember<R> leader = all.member(settled.id());
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> target = anyFollower(leader);
       if (chance.oneIn(2)) {
         target.crash(CrashMode.KEEP_ALL);
@@ -121,12 +96,12 @@ public final class MemberStories {
       }
       leader.run(() -> leader.node().transferLeadership(target.id()));
       long term = leader.view().term();
-      after(timeouts(1) + 2 * Settings.TICK_NANOS, () -> write(leader, term));
-      return true;
+      after(timeouts(1) + 2 * Settings.TICK_NANOS, () -> write(world, leader.id(), term));
     }
 
     /** As long as leadership is being handed over, the leader takes no proposals. */
-    private void write(SimulatedMember<R> leader, long term) {
+    private <R> void write(World<R> all, long id, long term) {
+      SimulatedMember<R> leader = all.member(id);
       if (!leader.isLeader() || leader.view().term() > term) {
         return;
       }
@@ -145,10 +120,6 @@ public final class MemberStories {
    * again.
    */
   public static final class FullMajority extends Story {
-    public FullMajority(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
     boolean tell() {
       Runnable free = DiskFaults.majorityFull(world, chance);
@@ -167,24 +138,15 @@ public final class MemberStories {
    * leader-disk-stall: the leader's disk stands still, for ten seconds from the first write that
    * meets it.
    */
-  public static final class StalledLeader extends Story {
+  public static final class StalledLeader extends SettledStory {
     private static final long LENGTH = 10_000_000_000L;
 
-    public StalledLeader(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       Runnable goOn = () -> leader.disk().stall(false);
       repairLater(goOn);
       leader.disk().stall(true);
       awaitWrite(leader, goOn);
-      return true;
     }
 
     /** Nobody can tell that a disk stands still that has nothing to do. */

@@ -83,10 +83,6 @@ public final class MembershipStories {
   public static final class Outcast extends Story {
     private SimulatedMember<?> outcast;
 
-    public Outcast(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
     boolean tell() {
       MembershipPlan plan = plan();
@@ -124,10 +120,6 @@ public final class MembershipStories {
    * may need its vote.
    */
   public static final class UnheardPromotion extends Story {
-    public UnheardPromotion(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
     boolean tell() {
       promote();
@@ -170,10 +162,6 @@ public final class MembershipStories {
   /** All who vote are replaced, one after the other. */
   public static final class Succession extends Story {
     private IdSet old;
-
-    public Succession(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
 
     @Override
     boolean tell() {

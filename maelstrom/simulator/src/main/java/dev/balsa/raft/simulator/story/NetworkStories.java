@@ -27,11 +27,7 @@ public final class NetworkStories {
   private NetworkStories() {}
 
   /** A partition that one member suffers from, by its place in the cluster. */
-  abstract static class Partition extends Story {
-    Partition(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
+  abstract static class Partition extends SettledStory {
     /** Whoever has heard of no quorum for an election timeout leads no more (check-quorum). */
     final void requireResignation(SimulatedMember<?> leader, String why) {
       long term = leader.view().term();
@@ -52,16 +48,8 @@ public final class NetworkStories {
    * is no trouble.
    */
   public static final class LostLeader extends Partition {
-    public LostLeader(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> lost = settledLeader();
-      if (lost == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> lost) {
       Runnable reconnect = NetworkFaults.isolate(world, lost);
       repairLater(reconnect);
       requireResignation(lost, "and hears nobody");
@@ -69,7 +57,6 @@ public final class NetworkStories {
           lost,
           2 * LONGEST,
           next -> after(chance.between(0, timeouts(20)), () -> comeBack(lost, next, reconnect)));
-      return true;
     }
 
     private void comeBack(SimulatedMember<?> lost, SimulatedMember<?> next, Runnable reconnect) {
@@ -86,16 +73,8 @@ public final class NetworkStories {
 
   /** deaf-leader: the leader is heard and hears nothing; leadership changes once. */
   public static final class DeafLeader extends Partition {
-    public DeafLeader(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> deaf = settledLeader();
-      if (deaf == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> deaf) {
       repairLater(NetworkFaults.deafen(world, deaf));
       requireResignation(deaf, "and hears nobody");
       // Without check-quorum it goes on, and its heartbeats keep all others from an election.
@@ -104,18 +83,17 @@ public final class NetworkStories {
         requireSuccessor(
             deaf, 1 + 2 * LONGEST, next -> requireSteady(next, "m" + deaf.id() + " hears nothing"));
       }
-      return true;
     }
   }
 
   /** deaf-follower: a follower that hears nothing campaigns, and disturbs nobody. */
   public static Runnable deafFollower(World<?> world, SeededRandom chance) {
-    return new SickFollower(world, chance, NetworkFaults::deafen).begin();
+    return new SickFollower(NetworkFaults::deafen).begin(world, chance);
   }
 
   /** mute-follower: a follower that nobody hears has no reason to campaign. */
   public static Runnable muteFollower(World<?> world, SeededRandom chance) {
-    return new SickFollower(world, chance, NetworkFaults::mute).begin();
+    return new SickFollower(NetworkFaults::mute).begin(world, chance);
   }
 
   /** Harm to the wires of one member. */
@@ -126,36 +104,22 @@ public final class NetworkStories {
   private static final class SickFollower extends Partition {
     private final Harm harm;
 
-    SickFollower(World<?> world, SeededRandom chance, Harm harm) {
-      super(world, chance);
+    SickFollower(Harm harm) {
       this.harm = harm;
     }
 
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> follower = anyFollower(leader);
       repairLater(harm.doTo(world, follower));
       requireSteady(leader, "m" + follower.id() + " is deaf or mute");
-      return true;
     }
   }
 
   /** star-network: the others reach one member alone, which has to lead then. */
   public static final class Hub extends Partition {
-    public Hub(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       // Who has less than the others can be reached by all and elected by none: that is
       // star-network-stale-hub.
       SimulatedMember<?> hub =
@@ -172,7 +136,6 @@ public final class NetworkStories {
               requireSteady(next, "it alone is reached by all");
             });
       }
-      return true;
     }
   }
 
@@ -184,22 +147,13 @@ public final class NetworkStories {
 
   /** broken-triangle: leader and follower reach each other through a third member only. */
   public static final class BrokenTriangle extends Partition {
-    public BrokenTriangle(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> end = anyFollower(leader);
       repairLater(NetworkFaults.cut(world, leader, end));
       repairLater(NetworkFaults.cut(world, end, leader));
       requireSteady(leader, "m" + end.id() + " does not reach it");
       requireProgress(10);
-      return true;
     }
   }
 
@@ -208,21 +162,12 @@ public final class NetworkStories {
    * which is the price of reaching so few; one more wire is enough.
    */
   public static final class StaleHub extends Partition {
-    public StaleHub(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      SimulatedMember<?> leader = settledLeader();
-      if (leader == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> hub = anyFollower(leader);
       Runnable reconnect = NetworkFaults.isolate(world, hub);
       repairLater(reconnect);
       fallBehind(leader, hub, reconnect);
-      return true;
     }
 
     private void fallBehind(SimulatedMember<?> leader, SimulatedMember<?> hub, Runnable reconnect) {
@@ -262,12 +207,12 @@ public final class NetworkStories {
 
   /** bridge-partition: two halves that reach each other through one member. */
   public static Runnable longBridge(World<?> world, SeededRandom chance) {
-    return new Endured(world, chance, NetworkFaults::bridge, 10).begin();
+    return new Endured(NetworkFaults::bridge, 10).begin(world, chance);
   }
 
   /** ring-partition: each member reaches another majority. */
   public static Runnable longRing(World<?> world, SeededRandom chance) {
-    return new Endured(world, chance, NetworkFaults::majorityRing, 10).begin();
+    return new Endured(NetworkFaults::majorityRing, 10).begin(world, chance);
   }
 
   /**
@@ -275,20 +220,12 @@ public final class NetworkStories {
    * nobody notices.
    */
   public static final class Flapping extends Partition {
-    public Flapping(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      if (settledLeader() == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       SimulatedMember<?> sick = Victims.often(world, chance);
       world.network().flap(sick.id(), true);
       repairLater(() -> world.network().flap(sick.id(), false));
       awaitSoundLeader(sick);
-      return true;
     }
 
     private void awaitSoundLeader(SimulatedMember<?> sick) {
@@ -319,20 +256,12 @@ public final class NetworkStories {
   public static final class OldMail extends Partition {
     private static final int MESSAGES = 10_000;
 
-    public OldMail(World<?> world, SeededRandom chance) {
-      super(world, chance);
-    }
-
     @Override
-    boolean tell() {
-      if (settledLeader() == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       // Of another term and another run of a member than what is said now.
       MemberFaults.leaderCrash(world, chance);
       requireWithin(
           SOMEDAY, () -> settledLeader() != null, "not all follow one leader", this::deliver);
-      return true;
     }
 
     private void deliver() {
@@ -347,7 +276,7 @@ public final class NetworkStories {
     // all that the last ones have left is on a majority.
     boolean lasts = 3 * world.options().heartbeatTicks() <= world.options().electionTicks();
     int timeouts = lasts ? 1_000 : Integer.MAX_VALUE;
-    return new Endured(world, chance, NetworkFaults::storm, timeouts).begin();
+    return new Endured(NetworkFaults::storm, timeouts).begin(world, chance);
   }
 
   /** Somebody still reaches a majority, so the cluster has to serve. */
@@ -355,20 +284,15 @@ public final class NetworkStories {
     private final Fault fault;
     private final int timeouts;
 
-    Endured(World<?> world, SeededRandom chance, Fault fault, int timeouts) {
-      super(world, chance);
+    Endured(Fault fault, int timeouts) {
       this.fault = fault;
       this.timeouts = timeouts;
     }
 
     @Override
-    boolean tell() {
-      if (settledLeader() == null) {
-        return false;
-      }
+    void tell(SimulatedMember<?> leader) {
       repairLater(fault.begin(world, chance));
       requireProgress(timeouts);
-      return true;
     }
   }
 }

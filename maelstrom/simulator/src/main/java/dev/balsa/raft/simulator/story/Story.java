@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /** A fault of several steps, each some time after the one before; none once it has ended. */
-abstract class Story {
+public abstract class Story {
   /** Within how many election timeouts something happens of which a story says no more. */
   static final int SOMEDAY = 40;
 
@@ -30,21 +30,20 @@ abstract class Story {
   /** A few messages, the writes that they wait for, and the turns of the members. */
   private static final long SLACK = 5 * Settings.TICK_NANOS;
 
-  protected final World<?> world;
-  protected final SeededRandom chance;
+  // Set when it begins.
+  World<?> world;
+  SeededRandom chance;
+
   private final List<Runnable> repairs = new ArrayList<>();
   private boolean ended;
-
-  Story(World<?> world, SeededRandom chance) {
-    this.world = world;
-    this.chance = chance;
-  }
 
   /** The first step; false if the story cannot be told now. */
   abstract boolean tell();
 
   /** Tells it; returns what ends it, null if it cannot be told now. */
-  public final Runnable begin() {
+  public final Runnable begin(World<?> world, SeededRandom chance) {
+    this.world = world;
+    this.chance = chance;
     return tell() ? this::end : null;
   }
 

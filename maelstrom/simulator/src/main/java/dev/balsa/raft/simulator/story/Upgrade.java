@@ -2,8 +2,6 @@
 package dev.balsa.raft.simulator.story;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
-import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 
 /**
@@ -15,10 +13,6 @@ public final class Upgrade extends Story {
   private static final long LONGEST_GAP = 5_000_000_000L;
 
   private boolean isGoingBack;
-
-  public Upgrade(World<?> world, SeededRandom chance) {
-    super(world, chance);
-  }
 
   @Override
   boolean tell() {

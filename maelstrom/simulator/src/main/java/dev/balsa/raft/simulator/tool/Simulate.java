@@ -238,29 +238,19 @@ public final class Simulate implements Callable<Integer> {
       throw misuse(
           "a ShardedService cannot run the operator and focused profiles; use shards or mixed");
     }
-    if (duration != null && duration < 1) {
-      throw misuse("--duration is at least 1");
-    }
-    if (which.seeds != null && which.seeds < 1) {
-      throw misuse("--seeds is at least 1");
-    }
-    if (jobs < 1 || jobs > MAX_JOBS) {
-      throw misuse("--jobs is from 1 to " + MAX_JOBS);
-    }
-    if (trace && which.seed == null) {
-      throw misuse("--trace goes with --seed");
-    }
-    if (pairs && which.seeds == null) {
-      throw misuse("--pairs goes with --seeds");
-    }
-    if (hashes && which.seeds == null) {
-      throw misuse("--hashes goes with --seeds");
-    }
-    if (!classPath.isEmpty() && className == null) {
-      throw misuse("--classpath goes with --state-machine");
-    }
-    if (resume != null && which.seeds == null) {
-      throw misuse("--resume goes with --seeds");
+    require(duration == null || duration >= 1, "--duration is at least 1");
+    require(which.seeds == null || which.seeds >= 1, "--seeds is at least 1");
+    require(jobs >= 1 && jobs <= MAX_JOBS, "--jobs is from 1 to " + MAX_JOBS);
+    require(!trace || which.seed != null, "--trace goes with --seed");
+    require(!pairs || which.seeds != null, "--pairs goes with --seeds");
+    require(!hashes || which.seeds != null, "--hashes goes with --seeds");
+    require(classPath.isEmpty() || className != null, "--classpath goes with --state-machine");
+    require(resume == null || which.seeds != null, "--resume goes with --seeds");
+  }
+
+  private void require(boolean holds, String rule) {
+    if (!holds) {
+      throw misuse(rule);
     }
   }
 
