@@ -33,6 +33,7 @@ record Loops(EventLoopGroup group, boolean isOwn) {
           // Netty's buffer caches need this kind of thread.
           Thread thread = new FastThreadLocalThread(task, name);
           thread.setDaemon(false);
+          thread.setPriority(Thread.NORM_PRIORITY);
           return thread;
         };
     // Through the interface, because the class's next() has another return type in Netty 4.1.

@@ -19,6 +19,7 @@ import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -307,9 +308,17 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     if (isClosed.compareAndSet(false, true)) {
       hosts.loop.execute(this::closeSessions);
     }
-    if (!hosts.loop.inEventLoop()) {
+    if (!hosts.loop.inEventLoop() && !isLoopExiting()) {
       hosts.loop.parent().terminationFuture().awaitUninterruptibly(10, TimeUnit.SECONDS);
     }
+  }
+
+  /** A callback that has called System.exit waits for the shutdown hooks, and this may be one. */
+  private boolean isLoopExiting() {
+    return Thread.getAllStackTraces().entrySet().stream()
+        .filter(thread -> hosts.loop.inEventLoop(thread.getKey()))
+        .flatMap(thread -> Arrays.stream(thread.getValue()))
+        .anyMatch(frame -> frame.getClassName().equals("java.lang.Shutdown"));
   }
 
   private void closeSessions() {

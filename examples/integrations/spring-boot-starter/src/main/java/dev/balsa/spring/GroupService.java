@@ -32,6 +32,7 @@ public final class GroupService<C, R> {
       Codec<C> commands,
       TypedMachine<C, R> machine,
       Function<RaftNode<Applied<R>>, RemoteServer.Builder> server) {
+    var unused = machine.machineControl(); // refuses a proxy before any file is created
     this.commands = commands;
     this.machine = machine;
     this.server = server;

@@ -135,6 +135,13 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   @Override
   public final Optional<MachineControl> machineControl() {
+    // The host calls this first. A class proxy is created without a constructor.
+    if (control == null) {
+      throw new IllegalArgumentException(
+          getClass().getName()
+              + " is a proxy, whose fields are not those of the state machine; pass the machine itself."
+              + " In Spring, move annotations such as @Async, @Timed and @Transactional to another bean, and exclude the machine from aspects");
+    }
     return Optional.of(control);
   }
 

@@ -21,7 +21,8 @@ public final class Threads {
 
   private synchronized Thread make(String name, Runnable task) {
     all.removeIf(thread -> thread.getState() == Thread.State.TERMINATED);
-    Thread thread = new Thread(task, name);
+    Thread thread = new Thread(null, task, name, 0, /* inheritThreadLocals= */ false);
+    thread.setPriority(Thread.NORM_PRIORITY);
     thread.setDaemon(true);
     all.add(thread);
     return thread;

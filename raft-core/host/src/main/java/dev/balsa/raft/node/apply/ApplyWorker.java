@@ -3,6 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.WorkerAgent;
+import dev.balsa.raft.node.sched.Interrupts;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.sched.TaskQueue;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ public final class ApplyWorker extends WorkerAgent {
         lend(task);
       } else {
         task.run();
+        Interrupts.clear();
       }
     }
     if (!isLent) {

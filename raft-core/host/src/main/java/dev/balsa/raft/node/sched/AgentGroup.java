@@ -24,6 +24,7 @@ public final class AgentGroup implements Agent {
     int work = 0;
     for (int i = 0; i < agents.size(); i++) {
       work += agents.get(i).doWork();
+      Interrupts.clear();
     }
     return work;
   }

@@ -76,6 +76,20 @@ public final class HostFuture<T extends @Nullable Object> extends CompletableFut
   }
 
   @Override
+  public boolean complete(T value) {
+    boolean isFirst = super.complete(value);
+    Interrupts.clear();
+    return isFirst;
+  }
+
+  @Override
+  public boolean completeExceptionally(Throwable failure) {
+    boolean isFirst = super.completeExceptionally(failure);
+    Interrupts.clear();
+    return isFirst;
+  }
+
+  @Override
   public T get() throws InterruptedException, ExecutionException {
     requireNoDeadlock();
     return super.get();

@@ -33,6 +33,7 @@ public class Mailbox extends BatchQueue<Task> {
       rest = task.next;
       task.next = null;
       task.run();
+      Interrupts.clear();
       task = rest;
       count++;
     }

@@ -73,6 +73,7 @@ public final class PausableMailbox extends Mailbox {
         then.run();
         while (!isPaused && !held.isEmpty()) {
           held.poll().run();
+          Interrupts.clear();
         }
       } finally {
         if (!isPaused && !held.isEmpty()) {

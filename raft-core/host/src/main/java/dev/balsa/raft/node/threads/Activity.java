@@ -2,6 +2,8 @@
 package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.sched.Interrupts;
+import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +35,20 @@ final class Activity {
     long before = progress.getPlain();
     progress.setOpaque(before + 1);
     int work = agent.doWork();
+    Interrupts.clear();
     progress.setOpaque(before + 2);
     return work;
+  }
+
+  /** Whether its thread is in {@link System#exit}, which does not return. */
+  boolean isExiting() {
+    Thread owner = thread;
+    return owner != null
+        && Arrays.stream(owner.getStackTrace())
+            .anyMatch(
+                frame ->
+                    frame.getClassName().equals("java.lang.Runtime")
+                        && frame.getMethodName().equals("exit"));
   }
 
   String agentName() {

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.sched.Interrupts;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -39,7 +40,7 @@ final class AgentRunner implements Runner, Runnable {
   AgentRunner(Agent agent, NanoClock clock, String name) {
     this.agent = agent;
     this.clock = clock;
-    this.thread = new Thread(this, name);
+    this.thread = HostThreads.newThread(this, name);
     this.activity = new Activity(agent);
     activity.pinTo(thread);
     agent.onWork(this::wake);
@@ -84,6 +85,7 @@ final class AgentRunner implements Runner, Runnable {
 
   @Override
   public void run() {
+    Interrupts.markHostThread();
     while (!isStopped) {
       // A flag that a callback has left set would close the next file that this thread uses.
       Thread.interrupted();

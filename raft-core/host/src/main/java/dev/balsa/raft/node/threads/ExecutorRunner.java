@@ -3,6 +3,7 @@ package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.sched.Interrupts;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -118,6 +119,7 @@ final class ExecutorRunner implements Runner {
     state.set(RUNNING);
     if (activity.thread() == null) {
       activity.pinTo(Thread.currentThread());
+      Interrupts.markHostThread();
     }
     if (isStopped) {
       cancelAlarm();

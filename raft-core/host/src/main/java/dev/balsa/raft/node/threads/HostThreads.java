@@ -31,6 +31,12 @@ public final class HostThreads implements AutoCloseable {
   /** How long {@link RaftHost#abort} may take, the closing of the transport included. */
   private static final Duration ABORT_TIMEOUT = Duration.ofSeconds(10);
 
+  /** How often {@link #close} looks for a thread in {@link System#exit}. */
+  private static final Duration EXIT_POLL = Duration.ofMillis(100);
+
+  /** How long the other threads then get to transfer leadership, and again to close the log. */
+  private static final Duration EXIT_TIMEOUT = Duration.ofMillis(500);
+
   private final RaftHost host;
   private final String name;
   private final List<Runner> runners;
@@ -122,6 +128,17 @@ public final class HostThreads implements AutoCloseable {
         host, name, mayShare ? transport.shareThread(name + "-loop").orElse(null) : null, true);
   }
 
+  /**
+   * A thread that does not depend on which thread has started the host. It keeps that thread's
+   * context class loader, through which state machines find the application's resources.
+   */
+  static Thread newThread(Runnable task, String name) {
+    Thread thread = new Thread(null, task, name, 0, /* inheritThreadLocals= */ false);
+    thread.setDaemon(false);
+    thread.setPriority(Thread.NORM_PRIORITY);
+    return thread;
+  }
+
   private void stop() {
     runners.forEach(Runner::stop);
     watchdog.stop();
@@ -133,7 +150,7 @@ public final class HostThreads implements AutoCloseable {
    */
   public CompletableFuture<Void> relay(CompletableFuture<Void> ended) {
     return ended.whenCompleteAsync(
-        (done, cause) -> {}, task -> new Thread(task, name + "-end").start());
+        (done, cause) -> {}, task -> newThread(task, name + "-end").start());
   }
 
   /**
@@ -177,10 +194,24 @@ public final class HostThreads implements AutoCloseable {
       return false;
     }
     // It ends when the host has terminated, or when it has aborted the host.
-    if (!watchdog.awaitEnd(deadline) || watchdog.hasAborted()) {
+    if (!awaitWatchdog(deadline) || watchdog.hasAborted()) {
       return false;
     }
     runners.forEach(Runner::awaitEnd);
+    return true;
+  }
+
+  /** A callback that calls System.exit waits for the shutdown hooks, and this may be one. */
+  private boolean awaitWatchdog(long deadline) {
+    while (!watchdog.awaitEnd(System.nanoTime() + EXIT_POLL.toNanos())) {
+      if (runners.stream().anyMatch(runner -> runner.activity().isExiting())) {
+        watchdog.abortAfter(EXIT_TIMEOUT, EXIT_TIMEOUT, "a callback has called System.exit");
+        return watchdog.awaitEnd(System.nanoTime() + 2 * EXIT_TIMEOUT.toNanos());
+      }
+      if (System.nanoTime() - deadline >= 0) {
+        return false;
+      }
+    }
     return true;
   }
 }

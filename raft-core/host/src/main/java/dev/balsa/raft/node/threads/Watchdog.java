@@ -58,7 +58,7 @@ final class Watchdog {
 
   Watchdog(RaftHost host, String name) {
     this.host = host;
-    this.thread = new Thread(this::run, name);
+    this.thread = HostThreads.newThread(this::run, name);
     long timeoutSeconds = host.options().requestTimeout().toSeconds();
     this.firstReportSeconds = Math.max(1, Math.min(MAX_FIRST_REPORT_SECONDS, timeoutSeconds));
   }
@@ -168,7 +168,7 @@ final class Watchdog {
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
             task -> {
-              Thread callback = new Thread(task, thread.getName() + "-abort");
+              Thread callback = HostThreads.newThread(task, thread.getName() + "-abort");
               callback.setDaemon(true);
               return callback;
             });
