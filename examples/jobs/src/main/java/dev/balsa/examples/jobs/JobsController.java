@@ -30,7 +30,8 @@ record JobsController(RemoteClient<Jobs.Command, Jobs.Result, Jobs.State, Long> 
   @ExceptionHandler
   ResponseEntity<String> onFailure(CompletionException e) {
     RaftException failure = RaftException.from(e);
-    int status = failure.isRetryable() ? 503 : failure.mayHaveEffect() ? 500 : 422;
+    boolean isUnavailable = failure.isRetryable() || failure.reasonName().equals("HALTED");
+    int status = isUnavailable ? 503 : failure.mayHaveEffect() ? 500 : 422;
     return ResponseEntity.status(status)
         .contentType(MediaType.TEXT_PLAIN)
         .body(failure.getMessage());

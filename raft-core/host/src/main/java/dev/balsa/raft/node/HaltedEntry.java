@@ -21,6 +21,19 @@ public record HaltedEntry(
   /** The limit of each text, in characters. */
   public static final int MAX_TEXT_LENGTH = 1024;
 
+  /** How much of a group a halt concerns. See {@link RaftNode#haltScope}. */
+  public enum Scope {
+    /**
+     * The peers are being asked, or the entry is being skipped. Lasts one to three election
+     * timeouts, during which clients wait.
+     */
+    UNKNOWN,
+    /** A peer has applied the entry, or too few peers answer. Another member may serve. */
+    REPLICA,
+    /** No member that can be reached has applied it. Requests are refused as {@code HALTED}. */
+    GROUP
+  }
+
   /** Escapes and cuts the texts. */
   public HaltedEntry {
     command = printable(command);

@@ -16,6 +16,13 @@ public final class RefusedException extends RaftException {
    */
   public static final String UNSUPPORTED_VERSION = "UNSUPPORTED_VERSION";
 
+  /**
+   * The {@link #reasonName} and {@link #code} of a refusal by a group that is {@linkplain
+   * HaltedEntry.Scope#GROUP halted as a whole}. It is not retryable. Its {@link #refusal} has the
+   * reason {@code STOPPED}.
+   */
+  public static final String HALTED = "HALTED";
+
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;
@@ -70,14 +77,15 @@ public final class RefusedException extends RaftException {
 
   @Override
   public boolean isRetryable() {
-    return reason != Refusal.Reason.TOO_LARGE
+    return !HALTED.equals(code)
+        && reason != Refusal.Reason.TOO_LARGE
         && reason != Refusal.Reason.CONFIGURATION_MISMATCH
         && reason != Refusal.Reason.INVALID_CHANGE;
   }
 
   @Override
   public String reasonName() {
-    return String.valueOf(reason);
+    return HALTED.equals(code) ? HALTED : String.valueOf(reason);
   }
 
   @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
@@ -169,7 +170,7 @@ final class Call<R, T extends @Nullable Object> {
       maybeApplied = true;
     }
     RaftNode<Applied<R>> node = route.next(failed);
-    if (isPermanent || result.isDone() || node.state() != NodeState.RUNNING || isOverdue()) {
+    if (isPermanent || result.isDone() || !isWorthRetrying(node) || isOverdue()) {
       fail(failure);
       return;
     }
@@ -190,6 +191,13 @@ final class Call<R, T extends @Nullable Object> {
             await(node, attempt.make(node));
           }
         });
+  }
+
+  /** A halt may end by a skip at once. If it has just become final, a retry gets that answer. */
+  private static boolean isWorthRetrying(RaftNode<?> node) {
+    // The halt first: it may end between the two calls.
+    return node.haltScope().filter(scope -> scope != HaltedEntry.Scope.REPLICA).isPresent()
+        || node.state() == NodeState.RUNNING;
   }
 
   /** The pauses count too, because the member that runs the deadline's timer may stop. */

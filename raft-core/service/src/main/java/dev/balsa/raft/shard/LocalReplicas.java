@@ -3,6 +3,7 @@ package dev.balsa.raft.shard;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -129,6 +130,12 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
             && joinedIn.getOrDefault(id, 0L) != shard.operation();
     return !leftovers.stored.contains(id)
         || (!isReused && rejectedIn.getOrDefault(id, 0L) != shard.operation());
+  }
+
+  /** Whether this host's replica would serve, but for a halt of this scope. */
+  boolean isHalted(long id, HaltedEntry.Scope scope) {
+    Replica<R, M> replica = serving.get(id);
+    return replica != null && replica.node().haltScope().orElse(null) == scope;
   }
 
   /** Why this host's replica cannot serve; empty if it can, or is still starting. */

@@ -70,6 +70,8 @@ public final class ShardException extends RaftException {
     /** The move, resize or drain was cancelled before it had changed a placement. */
     CANCELLED,
     /** No host of the shard has its data. */
-    LOST
+    LOST,
+    /** Every reachable replica of the shard has stopped at an entry that it cannot apply. */
+    HALTED
   }
 }

@@ -7,6 +7,7 @@ import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftException;
@@ -139,7 +140,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   /**
    * This host's replica: at once if it serves, and otherwise after up to a request timeout for it
    * to start. Fails with {@code NOT_HERE}, which names the hosts to use instead, or with {@code
-   * UNKNOWN_SHARD} or {@code DELETED}.
+   * UNKNOWN_SHARD}, {@code DELETED} or {@code HALTED}.
    */
   public CompletableFuture<Replica<R, M>> replica(long shard) {
     Replica<R, M> replica = serving(shard);
@@ -170,7 +171,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
                                           .live(shard)
                                           .servers()
                                           .contains(cluster.self())
-                                      || !replicas.problemOf(shard).isEmpty()
+                                      || (!replicas.problemOf(shard).isEmpty()
+                                          && !replicas.isHalted(shard, HaltedEntry.Scope.UNKNOWN))
                                       || cluster.isLost(shard)
                                       || timeout.getAsBoolean(),
                               () -> task.result.complete(servingOrRedirect(shard)));
@@ -201,6 +203,12 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     }
     Placement placement = cluster.catalog().live(shard);
     cluster.requireNotLost(shard);
+    if (replicas.isHalted(shard, HaltedEntry.Scope.GROUP)) {
+      throw new ShardException(
+          Reason.HALTED,
+          "shard %s is halted on all hosts that answer; restart them with corrected code, or skip the entry that 'balsa-admin halted' shows"
+              .formatted(shard));
+    }
     if (placement.phase() == Phase.CREATING && replicas.problemOf(shard).isEmpty()) {
       throw new ShardException(
           Reason.BUSY,

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.TestCluster;
@@ -23,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -116,6 +118,50 @@ class HaltTest {
   private void restart(long id) {
     group.crash(id);
     group.start(id);
+  }
+
+  @Test
+  void aHaltedGroupIsRefusedByNameAndForGood() {
+    start(false);
+    long leader = group.leader();
+    var client = group.clientOf(leader);
+    var poison = client.proposeOnce("poison", -3L);
+    halted(leader);
+    var early = client.proposeOnce("early", 1L);
+    group.run(Duration.ofSeconds(3));
+
+    assertThat(List.of(poison, early)).allMatch(CompletableFuture::isDone);
+    assertThat(RaftException.from(group.failureOf(poison)).mayHaveEffect()).isTrue();
+    var late = node(1).read(() -> 0);
+    assertThat(late).isDone();
+    for (CompletableFuture<?> call : List.of(early, late)) {
+      RaftException failure = RaftException.from(group.failureOf(call));
+      assertThat(failure.reasonName()).isEqualTo("HALTED");
+      assertThat(failure.isRetryable()).isFalse();
+      assertThat(failure.mayHaveEffect()).isFalse();
+      assertThat(failure).hasMessageContaining("group 1 is halted at index " + halted(1).index());
+    }
+  }
+
+  @Test
+  void aReplicaThatAloneIsHaltedNeverSpeaksForItsGroup() {
+    fixed.addAll(Group.IDS);
+    start(false);
+    long alone = group.leader() % 3 + 1;
+    fixed.remove(alone);
+    restart(alone);
+    var unused = node(group.leader()).propose(plain(-3));
+    for (int step = 0; step < 200; step++) {
+      if (step == 100) {
+        // It cannot know what has become of the others.
+        Group.IDS.stream().filter(id -> id != alone).forEach(group::crash);
+      }
+      group.run(Duration.ofMillis(50));
+      assertThat(node(alone).haltScope()).isNotEqualTo(Optional.of(HaltedEntry.Scope.GROUP));
+    }
+    assertThat(node(alone).haltScope()).contains(HaltedEntry.Scope.REPLICA);
+    assertThat(RaftException.from(group.failureOf(node(alone).propose(plain(1)))).isRetryable())
+        .isTrue();
   }
 
   @ParameterizedTest

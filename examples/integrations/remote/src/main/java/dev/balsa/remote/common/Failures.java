@@ -71,6 +71,9 @@ public final class Failures {
             .setCode(e.code());
     if (e instanceof RefusedException refused) {
       failure.setSustainedOverload(refused.isSustainedOverload());
+      if (refused.code().equals(RefusedException.HALTED)) {
+        failure.setDetail(refused.refusal().detail()); // its message begins with STOPPED
+      }
     } else if (e instanceof ShardException shard) {
       shard.replicas().forEach(host -> host.clientAddress().ifPresent(failure::addHosts));
     }

@@ -27,6 +27,10 @@ public final class Suspension {
 
   private record State(@Nullable Halt halt, boolean isIntact) {}
 
+  private record Survey(long index, HaltedEntry.Scope scope) {}
+
+  private volatile Survey survey = new Survey(0, HaltedEntry.Scope.UNKNOWN);
+
   /** Null while the replica applies. */
   private volatile @Nullable State state;
 
@@ -47,6 +51,17 @@ public final class Suspension {
   public @Nullable Halt anyHalt() {
     State now = state;
     return now == null ? null : now.halt;
+  }
+
+  /** How much of the group this halt concerns. */
+  public HaltedEntry.Scope scopeOf(Halt halt) {
+    Survey last = survey;
+    return last.index == halt.entry.index() ? last.scope : HaltedEntry.Scope.UNKNOWN;
+  }
+
+  /** Called by the loop, with what the peers have answered about the entry at this index. */
+  public void setScope(long index, HaltedEntry.Scope scope) {
+    survey = new Survey(index, scope);
   }
 
   /** Whether the state is exactly that after its applied index, and so may be stored or sent. */

@@ -62,6 +62,7 @@ public final class EntrySkips implements GroupPart {
   private final Runnable wake;
   private final Suspension suspension;
   private final AutomaticSkips automatic;
+  private final HaltSurvey survey;
   private final AtomicInteger waiting = new AtomicInteger();
 
   /** The halt that is being watched; null if there is none. */
@@ -109,6 +110,7 @@ public final class EntrySkips implements GroupPart {
     this.automatic =
         new AutomaticSkips(
             queries, context.options, id -> onApplyWorker(() -> applier.onSkipDelayed(id)));
+    this.survey = new HaltSurvey(context, suspension);
     queries.answer(MemberQueries.SKIP, this::onQuestion);
   }
 
@@ -140,6 +142,9 @@ public final class EntrySkips implements GroupPart {
                   group.touch();
                 });
     boolean promises = question.kind() == SkipQuestion.Kind.PROMISE;
+    if (promises) {
+      survey.restart(group.ticks());
+    }
     waiting.incrementAndGet();
     onApplyWorker(
         () -> {
@@ -198,6 +203,7 @@ public final class EntrySkips implements GroupPart {
     }
     closePoll();
     halted = entry;
+    survey.restart(group.ticks());
     isAnnounced = false;
     isPassedByPeer = false;
     announceAt = group.ticks() + context.options.electionTicks();
@@ -252,6 +258,7 @@ public final class EntrySkips implements GroupPart {
               .toList();
       boolean isDecided = answers.contains(SkipAnswer.DECIDED);
       isPassedByPeer |= answers.contains(SkipAnswer.APPLIED);
+      survey.update(entry.index(), current, answers, status, now);
       if (isDecided) {
         announceAt = now + 2L * context.options.electionTicks();
       } else if (!isScanning

@@ -90,6 +90,14 @@ public final class Refusals {
     return "requestTimeout is " + options.requestTimeout().toMillis() + " ms";
   }
 
+  public static Refusal halted(long group, long index) {
+    return new Refusal(
+        Reason.STOPPED,
+        0,
+        "group %s is halted at index %s on all members that answer; restart them with corrected code, or skip the entry"
+            .formatted(group, index));
+  }
+
   public static Refusal removed(Status status) {
     return new Refusal(
         Reason.NOT_A_MEMBER,
