@@ -188,12 +188,19 @@ balsa_choose_compiler() {
 # balsa_exec DEFAULT... -- ARGUMENT...: becomes a JVM with the user's options, and the DEFAULT options that those leave open.
 balsa_exec() {
   local line=("$BALSA_JAVA")
+  # The JVM's counters would be a file in /tmp, which a kill leaves behind. jcmd works without it; jps and jstat do not.
+  balsa_user_chose '-XX:[+-](UsePerfData|PerfDisableSharedMem)' || line+=(-XX:+PerfDisableSharedMem)
   while [ "$1" != -- ]; do
     balsa_is_overridden "$1" || line+=("$1")
     shift
   done
   shift
   exec "${line[@]}" ${BALSA_OPTIONS[@]+"${BALSA_OPTIONS[@]}"} "$@"
+}
+
+# balsa_scratch: where a demonstration keeps its data: TMPDIR, or /tmp, or the working directory if that is read-only.
+balsa_scratch() {
+  if [ -n "${TMPDIR:-}" ] || [ -w /tmp ]; then printf '%s\n' "${TMPDIR:-/tmp}"; else pwd; fi
 }
 
 # balsa_class_path MODULE: the class path of a built module. In the archive all modules share one.

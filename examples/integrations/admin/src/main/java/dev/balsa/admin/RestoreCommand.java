@@ -7,6 +7,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.TemporaryDirectory;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.proto.ShardReport;
@@ -104,14 +105,14 @@ final class RestoreCommand extends BackupCommands.OnFile {
       return;
     }
     // Nothing may change before all is verified, so the backup is read twice.
-    Path copy = Files.createTempFile("balsa-restore-", ".tar");
-    try {
+    Path near =
+        dataDirectory != null && Files.isDirectory(dataDirectory) ? dataDirectory : Path.of("");
+    try (TemporaryDirectory scratch = TemporaryDirectory.create(near, /* isForCode= */ false)) {
+      Path copy = scratch.path().resolve("input.tar");
       try (OutputStream out = Files.newOutputStream(copy)) {
         tool.terminal.streams.in().transferTo(out);
       }
       restore.from(open(copy));
-    } finally {
-      Files.deleteIfExists(copy);
     }
   }
 

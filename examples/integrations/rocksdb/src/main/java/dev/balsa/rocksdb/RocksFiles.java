@@ -60,7 +60,7 @@ final class RocksFiles {
     // Not the machine's options: their caches could answer in place of the files.
     try (Options options = new Options()) {
       options.setNumLevels(MAX_LEVELS).setMaxOpenFiles(64).setMaxFileOpeningThreads(1);
-      try (RocksDB db = RocksDB.openReadOnly(options, directory.toString())) {
+      try (RocksDB db = RocksDB.openReadOnly(options, RocksNative.nameOf(directory))) {
         db.verifyChecksum();
         if (!namesEndingIn(".blob", directory).isEmpty()) {
           readAllValues(db);
@@ -71,7 +71,7 @@ final class RocksFiles {
             .forEach(file -> unlisted.remove(file.fileName().replaceFirst(".*[/\\\\]", "")));
         boolean listsAll =
             unlisted.isEmpty()
-                || RocksDB.listColumnFamilies(options, directory.toString()).size() > 1;
+                || RocksDB.listColumnFamilies(options, RocksNative.nameOf(directory)).size() > 1;
         if (!listsAll || db.get(requiredKey) == null) {
           throw new CorruptDataException(
               "the manifest in " + directory + " is incomplete; it omits the files " + unlisted,
@@ -117,10 +117,13 @@ final class RocksFiles {
     DataFiles.sync(links ? Files.createLink(copy, file) : Files.copy(file, copy));
   }
 
-  /** Some options make RocksDB keep old WAL files in a subdirectory. */
+  /** Some options make RocksDB keep old WAL files in "archive". Other folders are not its own. */
   private static void deleteContents(Path directory) throws IOException {
     for (Path file : filesIn(directory)) {
       if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (!file.endsWith("archive")) {
+          continue;
+        }
         deleteContents(file);
       }
       Files.delete(file);

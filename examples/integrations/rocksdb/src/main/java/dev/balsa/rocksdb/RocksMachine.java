@@ -66,14 +66,18 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   private static final byte[] OWNER = {'o'};
 
   static {
-    RocksDB.loadLibrary();
+    try {
+      RocksNative.load(null); // a subclass may create a cache or a filter in its constructor
+    } catch (IOException e) {
+      LOG.debug("RocksDB's library will be loaded from the machine directory", e);
+    }
   }
 
-  private final ReadOptions reads = new ReadOptions();
-  private final WriteOptions writes = new WriteOptions();
-  private final WriteBatchWithIndex pending = new WriteBatchWithIndex(true);
-  private final SafeOptions options = new SafeOptions();
   private final List<RocksView> views = new ArrayList<>();
+  private ReadOptions reads;
+  private WriteOptions writes;
+  private WriteBatchWithIndex pending;
+  private SafeOptions options;
   private MachineContext context;
   private Path directory;
   private RocksDB db;
@@ -193,6 +197,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     if (limit < 0) {
       throw new IllegalArgumentException("limit must be at least 0, but is " + limit);
     }
+    requireOpen();
     byte[] common = prefixed(DATA, prefix);
     List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
     // The bound keeps RocksDB from stepping over the deleted keys of other prefixes. It does not
@@ -225,6 +230,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   public Snapshot canonicalState() throws IOException {
+    requireOpen();
     if (options.hasForeignFormat) {
       throw new IOException("a state check needs RocksDB's default comparator and table format");
     }
@@ -305,6 +311,13 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   protected long openDatabase(MachineContext context) throws IOException, RocksDBException {
     this.context = context;
     directory = context.directory();
+    if (options == null) {
+      RocksNative.load(context.temporaryDirectory());
+      reads = new ReadOptions();
+      writes = new WriteOptions();
+      pending = new WriteBatchWithIndex(true);
+      options = new SafeOptions();
+    }
     chooseOptions();
     return openFiles();
   }
@@ -340,7 +353,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       markOptionsSafe(); // first, or a crash would leave files that seem to be an earlier release's
     }
     try {
-      db = RocksDB.open(options, directory.toString());
+      db = RocksDB.open(options, RocksNative.nameOf(directory));
       byte[] owner = db.get(OWNER);
       context.checkOwner(owner == null ? null : new String(owner, UTF_8));
       db.put(OWNER, context.owner().getBytes(UTF_8));
@@ -391,7 +404,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   @Override
   public Checkpoint checkpoint(Path target) throws IOException {
     try (var checkpoint = org.rocksdb.Checkpoint.create(database())) {
-      checkpoint.createCheckpoint(target.toString()); // hard links to the table files
+      checkpoint.createCheckpoint(RocksNative.nameOf(target)); // hard links to the table files
       return Checkpoint.COMPLETE;
     } catch (RocksDBException e) {
       throw RocksFailures.classify(directory, e);
@@ -400,7 +413,8 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   public void verifyCheckpoint(Path checkpoint) throws IOException {
-    if (!options.hasForeignFormat) {
+    RocksNative.load(null);
+    if (options == null || !options.hasForeignFormat) {
       RocksFiles.verify(checkpoint, OWNER);
     }
   }
@@ -417,7 +431,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     }
     markOptionsSafe();
     try {
-      db = RocksDB.open(options, directory.toString());
+      db = RocksDB.open(options, RocksNative.nameOf(directory));
       commit(index);
       db.flushWal(true);
       isHalfInstalled = false;
@@ -432,13 +446,16 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     if (db != null) {
       db.close();
     }
-    if (pending.isOwningHandle()) {
+    if (pending != null && pending.isOwningHandle()) {
       discardPending();
     }
   }
 
   @Override
   public void close() {
+    if (options == null) {
+      return;
+    }
     closeDatabase();
     pending.close();
     writes.close();

@@ -18,6 +18,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.BuiltinComparator;
 import org.rocksdb.CompactionStyle;
@@ -68,6 +71,30 @@ class RocksFaultsTest {
       }
     }
     return hashes;
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  @EnabledIfSystemProperty(named = "sun.jnu.encoding", matches = "UTF-8")
+  void aPathMayHaveACharacterBeyondTheBasicPlane() throws Exception {
+    root = Files.createDirectory(root.resolve("home-" + Character.toString(0x1F600)));
+    Path checkpoint = fill(PLAIN);
+    try (ScriptMachine other = new ScriptMachine(PLAIN).openIn(root.resolve("other"), false)) {
+      other.verifyCheckpoint(checkpoint);
+      other.install(checkpoint, 1);
+      assertThat(other.run("get,b")).contains("1");
+    }
+    assertThat(root.resolve("other/CURRENT")).exists();
+  }
+
+  @Test
+  void anInstallLeavesAStrayFolderAlone() throws Exception {
+    Path checkpoint = fill(PLAIN);
+    Path stray = Files.createDirectories(root.resolve("db/lost+found/inner"));
+    try (ScriptMachine machine = open(PLAIN)) {
+      machine.install(checkpoint, 1);
+    }
+    assertThat(stray).exists();
   }
 
   private static void assertCorrupt(Path checkpoint) {

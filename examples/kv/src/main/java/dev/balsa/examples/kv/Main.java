@@ -73,7 +73,9 @@ public final class Main {
   }
 
   private static void serve(MemberConfig config, String notifySocket) {
-    Supervisor supervisor = new Supervisor(config, () -> SystemdNotifier.notifyReady(notifySocket));
+    Supervisor supervisor =
+        new Supervisor(
+            config, () -> SystemdNotifier.notifyReady(notifySocket, config.dataDirectory()));
     Thread stop =
         new Thread(
             () -> {

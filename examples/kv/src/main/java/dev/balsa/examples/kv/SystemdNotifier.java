@@ -4,10 +4,12 @@ package dev.balsa.examples.kv;
 import com.sun.jna.Native;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.NativeLong;
+import dev.balsa.raft.spi.TemporaryDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -23,6 +25,7 @@ final class SystemdNotifier {
   static final int AF_UNIX = 1;
   static final int SOCK_DGRAM = 2;
   private static final int MAX_PATH_BYTES = 107;
+  private static final String JNA_DIRECTORY = "jna.tmpdir";
 
   private SystemdNotifier() {}
 
@@ -30,8 +33,9 @@ final class SystemdNotifier {
    * Sends {@code READY=1} from a thread of its own, and logs a failure.
    *
    * @param socket the value of {@code NOTIFY_SOCKET}; null or empty to do nothing
+   * @param dataDirectory where JNA's native library is unpacked while it loads
    */
-  static void notifyReady(@Nullable String socket) {
+  static void notifyReady(@Nullable String socket, Path dataDirectory) {
     if (socket == null || socket.isEmpty()) {
       return;
     }
@@ -39,6 +43,7 @@ final class SystemdNotifier {
         new Thread(
             () -> {
               try {
+                loadJna(dataDirectory);
                 send(socket, "READY=1");
               } catch (IOException | LinkageError e) {
                 LoggerFactory.getLogger(SystemdNotifier.class)
@@ -51,6 +56,19 @@ final class SystemdNotifier {
             "kv-notify");
     sender.setDaemon(true);
     sender.start();
+  }
+
+  /** By itself JNA needs a home or temporary directory that is writable and not noexec. */
+  private static synchronized void loadJna(Path dataDirectory) throws IOException {
+    if (System.getProperty(JNA_DIRECTORY) == null) {
+      try (TemporaryDirectory unpacked =
+          TemporaryDirectory.create(dataDirectory, /* isForCode= */ true)) {
+        System.setProperty(JNA_DIRECTORY, unpacked.path().toString());
+        var unused = NativeLibrary.getProcess();
+      } finally {
+        System.clearProperty(JNA_DIRECTORY);
+      }
+    }
   }
 
   static void send(String socket, String message) throws IOException {

@@ -40,7 +40,7 @@ class DeploymentTest {
         SystemdNotifier.call("socket", SystemdNotifier.AF_UNIX, SystemdNotifier.SOCK_DGRAM, 0);
     try {
       SystemdNotifier.call("bind", socket, address, address.length);
-      SystemdNotifier.notifyReady(name);
+      SystemdNotifier.notifyReady(name, home);
       byte[] buffer = new byte[64];
       int length = SystemdNotifier.call("recv", socket, buffer, new NativeLong(buffer.length), 0);
       assertThat(new String(buffer, 0, length, UTF_8)).isEqualTo("READY=1");

@@ -23,6 +23,14 @@ public interface MachineContext {
   Path directory();
 
   /**
+   * An existing directory for temporary files, which all groups of the host share and which
+   * outlives them. Give the files hidden names or unlink them, as {@link TemporaryDirectory} does.
+   */
+  default Path temporaryDirectory() {
+    return directory();
+  }
+
+  /**
    * Whether this member runs with the option {@code strict}. That may refuse a start, but must not
    * decide what a command does, because other members may run without it.
    */

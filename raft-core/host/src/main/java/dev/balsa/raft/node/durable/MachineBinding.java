@@ -82,6 +82,11 @@ final class MachineBinding implements MachineContext {
   }
 
   @Override
+  public Path temporaryDirectory() {
+    return FileTrees.parent(FileTrees.parent(files.data()));
+  }
+
+  @Override
   public void checkOwner(@Nullable String stored) {
     if (!isImport
         && stored != null

@@ -68,7 +68,10 @@ final class OldDatabase {
     for (Path entry : FileTrees.list(from)) {
       Path target = to.resolve(entry.getFileName());
       if (Files.isDirectory(entry, LinkOption.NOFOLLOW_LINKS)) {
-        copyTree(entry, target);
+        // Such as lost+found or .snapshot, which may be unreadable or huge.
+        if (!DataFiles.isIgnoredName(String.valueOf(entry.getFileName()))) {
+          copyTree(entry, target);
+        }
       } else if (Files.isRegularFile(entry)) {
         copyFile(entry, target);
       }
