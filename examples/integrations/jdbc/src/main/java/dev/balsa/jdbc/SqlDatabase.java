@@ -61,6 +61,20 @@ public abstract class SqlDatabase {
     return SqlText.of(text, isH2());
   }
 
+  /** Called before the process first uses the database, with a directory for temporary files. */
+  void prepareLibrary(Path temporary) throws IOException, SQLException {}
+
+  /** Brings a closed file of an earlier release up to date, with the same content. */
+  void upgrade(Path file) throws IOException {}
+
+  /** Deletes a closed database, and nothing else in its directory. */
+  void delete(Path file) throws IOException {
+    Files.deleteIfExists(file);
+  }
+
+  /** Called after a commit, to give the space of deleted rows back to the file system. */
+  void reclaim(Sql sql) throws SQLException {}
+
   /** Opens or creates the database. */
   abstract Sql connect(Path file) throws IOException, SQLException;
 

@@ -83,6 +83,7 @@ public final class BalsaAutoConfiguration {
   @DependsOn("balsaRemoteFactory")
   RaftHost balsaHost(HostFactory factory, List<ShardedService<?, ?, ?>> sharded)
       throws IOException {
+    factory.checkImport(!sharded.isEmpty());
     factory.restoreIfAsked(!sharded.isEmpty());
     return factory.start();
   }
@@ -117,8 +118,9 @@ public final class BalsaAutoConfiguration {
     /** Closed with its host. */
     @Bean(destroyMethod = "")
     <C, R> RaftNode<Applied<R>> balsaNode(
-        RaftHost host, GroupService<C, R> service, RemoteFactory remote) throws IOException {
-      RaftNode<Applied<R>> node = host.group(1, service.machine);
+        RaftHost host, HostFactory factory, GroupService<C, R> service, RemoteFactory remote)
+        throws IOException {
+      RaftNode<Applied<R>> node = factory.startGroup(host, service.machine);
       if (remote.advertised != null) {
         ClientAddress.publish(node, remote.advertised);
       }

@@ -26,6 +26,7 @@ import org.springframework.util.unit.DataSize;
  *     text on all of them.
  * @param clusterToken Distinguishes clusters that have the same founding members.
  * @param restoreFrom Backup file from which an empty founding member is restored as it starts.
+ * @param importFrom An existing SQLite file, on a copy of which the only founder starts the group.
  * @param preset Whether to turn on what a new service should use: strict mode, repair, all founders
  *     for the first election, an apply pool and the periodic state check.
  * @param requireAllFounders Whether a group's first election needs all its founders.
@@ -48,6 +49,7 @@ record BalsaProperties(
     @DefaultValue List<String> members,
     @Nullable String clusterToken,
     @Nullable String restoreFrom,
+    @Nullable String importFrom,
     @DefaultValue("false") boolean preset,
     @DefaultValue("false") boolean requireAllFounders,
     @DefaultValue List<String> join,
@@ -64,6 +66,7 @@ record BalsaProperties(
     dataDir = stripped(dataDir);
     clusterToken = stripped(clusterToken);
     restoreFrom = PropertySyntax.unquoted(restoreFrom);
+    importFrom = PropertySyntax.unquoted(importFrom);
     members = PropertySyntax.addresses(members);
     join = PropertySyntax.addresses(join);
   }

@@ -11,7 +11,9 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
@@ -29,6 +31,8 @@ import org.springframework.core.NestedExceptionUtils;
 /** Checks the host's properties, and starts it. */
 @NullMarked
 final class HostFactory {
+  private static final String IMPORT = "balsa.import-from";
+
   final NettyTransport transport;
   final ObservedLog log;
   final @Nullable PortTls tls;
@@ -38,6 +42,7 @@ final class HostFactory {
   private final RaftHostBuilder host = RaftHost.builder();
   private final String bindProperty;
   private final List<String> seeds;
+  private final Members founders;
 
   HostFactory(
       BalsaProperties properties, Supplier<SslBundles> bundles, List<BalsaCustomizer> customizers) {
@@ -72,7 +77,7 @@ final class HostFactory {
             properties.wal(),
             () -> properties.wal().toConfig(directory.resolve("wal")));
     log = new ObservedLog(Wal.in(wal));
-    Members founders =
+    founders =
         self == null ? founders(properties, id) : naming("balsa.pods.address", self::founders);
     String addressProperty = self == null ? "balsa.members" : "balsa.pods.address";
 
@@ -179,6 +184,38 @@ final class HostFactory {
       String token = Objects.toString(properties.clusterToken(), "");
       new StartupRestore(source, token, directory, isSharded).run(host, log);
     }
+  }
+
+  /** Refuses a wrong balsa.import-from before the log is created. */
+  void checkImport(boolean isSharded) throws IOException {
+    String source = properties.importFrom();
+    if (source == null) {
+      return;
+    }
+    require(
+        !isSharded,
+        IMPORT,
+        "needs a GroupService; import the file as one group, then call Shards.adopt");
+    require(properties.restoreFrom() == null, IMPORT, "contradicts balsa.restore-from; remove one");
+    if (seeds.isEmpty() && !log.isFormatted()) {
+      require(
+          founders.addresses().size() == 1,
+          IMPORT,
+          "needs exactly 1 founder, not %s; name this member alone, and let the others join"
+              .formatted(founders.addresses().size()));
+      require(
+          Files.isRegularFile(Path.of(source)),
+          IMPORT,
+          Path.of(source).toAbsolutePath() + " is not a file");
+    }
+  }
+
+  /** Starts the only group. A member that joins gets the imported state from the cluster. */
+  <R> RaftNode<R> startGroup(RaftHost started, StateMachine<R> machine) throws IOException {
+    String source = properties.importFrom();
+    return source == null || !seeds.isEmpty()
+        ? started.group(1, machine)
+        : started.groupFromState(1, machine, founders, Path.of(source));
   }
 
   RaftHost start() throws IOException {

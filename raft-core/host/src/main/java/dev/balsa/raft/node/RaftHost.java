@@ -112,6 +112,11 @@ public final class RaftHost implements AutoCloseable {
     return context.identity.member();
   }
 
+  /** Where the databases of durable state machines are; empty if the builder was given none. */
+  public Optional<Path> machineDirectory() {
+    return Optional.ofNullable(context.machineRoot);
+  }
+
   /** The id of the cluster that the data directory belongs to. */
   public long clusterId() {
     return context.identity.clusterId();
@@ -137,13 +142,24 @@ public final class RaftHost implements AutoCloseable {
 
   /**
    * Like {@link #group(long, StateMachine, Members)}, but a new group begins with the data that
-   * {@code machine} holds. See {@link RaftNodeBuilder#bootstrapFromState}.
+   * {@code machine} holds. See {@link RaftNodeBuilder#bootstrapFromState(Members)}.
    *
    * @param founder this member alone
    */
   public <R> RaftNode<R> groupFromState(long id, StateMachine<R> machine, Members founder)
       throws IOException {
-    return add(id, machine, GroupStart.fromState(GroupStart.bootstrap(founder, context.transport)));
+    GroupStart.Origin origin = GroupStart.bootstrap(founder, context.transport);
+    return add(id, machine, GroupStart.fromState(origin, Optional.empty()));
+  }
+
+  /**
+   * Like {@link #groupFromState(long, StateMachine, Members)}, with a copy of a database file. See
+   * {@link RaftNodeBuilder#bootstrapFromState(Members, Path)}.
+   */
+  public <R> RaftNode<R> groupFromState(
+      long id, StateMachine<R> machine, Members founder, Path source) throws IOException {
+    GroupStart.Origin origin = GroupStart.bootstrap(founder, context.transport);
+    return add(id, machine, GroupStart.fromState(origin, Optional.of(source)));
   }
 
   /**

@@ -30,6 +30,7 @@ public final class RaftNodeBuilder<R> {
   private long group = 1;
   private StateMachine<R> stateMachine;
   private boolean hasState;
+  private Optional<Path> source = Optional.empty();
 
   RaftNodeBuilder() {}
 
@@ -124,6 +125,18 @@ public final class RaftNodeBuilder<R> {
   public RaftNodeBuilder<R> bootstrapFromState(Members founder) {
     this.hasState = true;
     return bootstrap(founder);
+  }
+
+  /**
+   * Like {@link #bootstrapFromState(Members)}, with a copy of a database file, such as an
+   * application's SQLite file for a {@code JdbcMachine}. The file is only read, and only until the
+   * log knows the group. Stop its writers first: later writes are not copied.
+   *
+   * @param founder this member alone
+   */
+  public RaftNodeBuilder<R> bootstrapFromState(Members founder, Path source) {
+    this.source = Optional.of(source);
+    return bootstrapFromState(founder);
   }
 
   /**
@@ -232,7 +245,8 @@ public final class RaftNodeBuilder<R> {
           GroupStart.Origin origin = launch.origin();
           launch.unadded = null;
           RaftNode<R> node =
-              host.add(group, stateMachine, hasState ? GroupStart.fromState(origin) : origin);
+              host.add(
+                  group, stateMachine, hasState ? GroupStart.fromState(origin, source) : origin);
           node.ownHost();
           return node.on(launch.run(host));
         });

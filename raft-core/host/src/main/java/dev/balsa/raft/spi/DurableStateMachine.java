@@ -5,6 +5,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,23 @@ public interface DurableStateMachine<R extends @Nullable Object>
    */
   default long reopenAfterFailure() throws IOException {
     throw new IOException(getClass().getName() + " cannot reopen its database; restart the group");
+  }
+
+  /**
+   * Called before {@link #open} when a new group is founded on existing data, and not at later
+   * starts. {@code open} must then make the data its own, durably, and return at least 1. The
+   * default refuses a source.
+   *
+   * @param source the file to copy, which must not be changed; empty if the data is in place
+   */
+  default void beforeImport(Optional<Path> source) throws IOException {
+    if (source.isPresent()) {
+      throw new IOException(
+          getClass().getName()
+              + " cannot import "
+              + source.get()
+              + "; put the database into its directory, and found the group without a file");
+    }
   }
 
   /** Not called for a durable state machine. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.TemporaryDirectory;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
@@ -21,6 +22,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -122,23 +124,22 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   private void restore(RestoreChunk first, Transfer transfer, ServerCallStreamObserver<Empty> out)
       throws IOException {
     Shards<?, ?, ?> shards = groups.requireShards();
-    Path file = Files.createTempFile("balsa-restore-", ".tar");
-    try {
+    Path data = Objects.requireNonNull(groups.host()).machineDirectory().orElse(null);
+    try (TemporaryDirectory upload = TemporaryDirectory.create(data, /* isForCode= */ false)) {
+      Path file = Files.createFile(upload.path().resolve("upload.tar"));
       long limit = first.getMaxBytes();
       long free = Files.getFileStore(file).getUsableSpace() - SPARE_DISK_BYTES;
       if (limit < 1 || limit > free) {
         throw new RequestRefusedException(
             "TOO_LARGE",
             "max_bytes is %s, and must be 1 to the %s that %s has to spare; free space there, or change the server's java.io.tmpdir"
-                .formatted(limit, Math.max(0, free), file.getParent()));
+                .formatted(limit, Math.max(0, free), upload.path().getParent()));
       }
       out.request(WAITING_CHUNKS);
       store(transfer, file, limit);
       shards
           .restore(first.getShard(), Backup.open(file), Set.copyOf(first.getStoppedHostsList()))
           .join();
-    } finally {
-      delete(file);
     }
     out.onNext(Empty.getDefaultInstance());
   }
@@ -154,15 +155,6 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
         }
         chunk.writeTo(stored);
       }
-    }
-  }
-
-  /** Must not throw, which would report a finished restore as refused. */
-  private static void delete(Path file) {
-    try {
-      Files.deleteIfExists(file);
-    } catch (IOException e) {
-      LOG.warn("cannot delete the uploaded backup {}: {}", file, e.toString());
     }
   }
 

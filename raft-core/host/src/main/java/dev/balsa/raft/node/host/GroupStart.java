@@ -25,7 +25,9 @@ import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.trace.TraceSink;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongFunction;
 
 /** Brings a group up from what the log engine has of it, or begins it. */
@@ -43,6 +45,11 @@ public final class GroupStart {
     /** Whether a new group begins with the data that its state machine holds. */
     default boolean hasState() {
       return false;
+    }
+
+    /** The file from which the state machine takes that data; empty if it holds it already. */
+    default Optional<Path> source() {
+      return Optional.empty();
     }
 
     /** Whether a new group of this origin is built without any I/O. */
@@ -85,8 +92,13 @@ public final class GroupStart {
   }
 
   /** The same, for a group that begins with the data in its state machine. */
-  public static Origin fromState(Origin founder) {
+  public static Origin fromState(Origin founder, Optional<Path> source) {
     return new Origin() {
+      @Override
+      public Optional<Path> source() {
+        return source;
+      }
+
       @Override
       public Membership membership(long group, MemberId self) throws IOException {
         return founder.membership(group, self);

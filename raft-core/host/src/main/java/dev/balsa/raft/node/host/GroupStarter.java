@@ -13,6 +13,7 @@ import dev.balsa.raft.node.durable.MachineDirectory;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
+import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.storage.LogWorker;
 import dev.balsa.raft.spi.DurableStateMachine;
@@ -28,6 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Starts groups. The log worker looks the group up, the snapshot worker restores its state machine,
@@ -37,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class GroupStarter {
+  private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
+
   private final HostContext context;
   private final LongFunction<TraceSink> traces;
   private final LogWorker log;
@@ -164,6 +169,9 @@ final class GroupStarter {
   private Found lookUp(long id, GroupStart.Origin origin, boolean mayReadmit) throws IOException {
     RecoveredLog stored = context.storage.recover(id);
     if (stored != null) {
+      origin
+          .source()
+          .ifPresent(file -> LOG.info("group {} exists, so {} is not imported", id, file));
       return new Found(stored, null);
     }
     Tombstone tombstone = context.storage.tombstone(id);
@@ -247,7 +255,8 @@ final class GroupStarter {
     try {
       RecoveredLog begun =
           found.creation != null && origin.hasState()
-              ? RecoveredLog.fresh(state.importState(found.log.snapshot().membership()))
+              ? RecoveredLog.fresh(
+                  state.importState(found.log.snapshot().membership(), origin.source()))
               : found.log;
       GroupLoop<R> group = GroupStart.start(context, loop, gate, id, state, origin, begun, traces);
       return new Built<>(group, state, begun.snapshot(), removeFiles);

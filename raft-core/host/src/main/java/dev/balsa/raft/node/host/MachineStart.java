@@ -32,8 +32,10 @@ import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -76,13 +78,21 @@ final class MachineStart<R> {
   }
 
   /** Stores what the machine holds as the snapshot that a new group's log is to begin with. */
-  SnapshotMetadata importState(Membership first) throws IOException {
+  SnapshotMetadata importState(Membership first, Optional<Path> source) throws IOException {
     if (first.members().size() != 1) {
       // Nothing would ensure that several founders hold the same data.
       throw new IllegalArgumentException(
           "bootstrapFromState needs exactly 1 first member, not "
               + first.members().size()
               + "; start the one that has the data, and add the others with addVoter");
+    }
+    if (machine instanceof DurableStateMachine<?> database) {
+      database.beforeImport(source);
+    } else if (source.isPresent()) {
+      throw new IllegalArgumentException(
+          "an in-memory state machine cannot import "
+              + source.get()
+              + "; fill it before the start");
     }
     DurableMachine opened = open(MAX_IMPORTED_INDEX, true);
     if (opened == null) {

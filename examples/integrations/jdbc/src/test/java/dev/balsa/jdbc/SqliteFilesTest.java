@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Space, conversion, import and installation of SQLite's file. */
+class SqliteFilesTest {
+  private static final String NOTES = "CREATE TABLE notes (body TEXT)";
+  private static final String GAPS = "INSERT INTO notes (rowid, body) VALUES (7, 'a'), (40, 'b')";
+  private static final String ROWIDS = "SELECT rowid || body FROM notes ORDER BY rowid";
+
+  @TempDir Path directory;
+  private final Replica.Log log = new Replica.Log();
+  private final List<Replica> replicas = new ArrayList<>();
+
+  @AfterEach
+  void close() {
+    replicas.forEach(Replica::close);
+  }
+
+  private Replica replica(String name, String... steps) throws IOException {
+    Replica replica = new Replica(SqlDatabase.sqlite(), log, directory.resolve(name), true, steps);
+    replicas.add(replica);
+    return replica;
+  }
+
+  private Path fileOf(String name) {
+    return directory.resolve(name).resolve("state.sqlite");
+  }
+
+  private static Connection plain(Path file, String... statements) throws SQLException {
+    Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
+    try (var statement = connection.createStatement()) {
+      for (String text : statements) {
+        statement.executeUpdate(text);
+      }
+    }
+    return connection;
+  }
+
+  private static long vacuumMode(Path file) throws SQLException {
+    try (Sql sql = new Sql(plain(file))) {
+      return SqliteSpace.number(sql, "PRAGMA auto_vacuum");
+    }
+  }
+
+  @Test
+  void deletedRowsLeaveTheFileAndItsCheckpoints() throws Exception {
+    Replica replica = replica("a", NOTES, "CREATE INDEX by_body ON notes (body)").start();
+    // In a scattered order, so that rows move between pages.
+    replica.write(
+        "INSERT INTO notes (rowid, body) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20010)"
+            + " SELECT i * 7919 % 20011, printf('card-%d-%.*c', i % 2, i * 31 % 200, 'x') FROM n");
+    replica.write("DELETE FROM notes WHERE body LIKE 'card-1-%'");
+    Path checkpoint = replica.checkpointTo(directory.resolve("half"));
+    replica.verifyCheckpoint(checkpoint);
+    String bytes = Files.readString(fileOf("half"), ISO_8859_1);
+    assertThat(
+            Pattern.compile("card-\\d-")
+                .matcher(bytes)
+                .results()
+                .map(MatchResult::group)
+                .distinct())
+        .containsExactly("card-0-");
+    Replica other = replica("b", NOTES).start();
+    other.install(checkpoint, replica.index);
+    assertThat(other.hash()).isEqualTo(replica.hash());
+
+    assertThat(Files.size(fileOf("a"))).isGreaterThan(2 << 20);
+    replica.write("DELETE FROM notes");
+    assertThat(Files.size(fileOf("a"))).isLessThan(100_000);
+  }
+
+  /** Returns the hash of a database that it leaves as an earlier release would. */
+  private String released(String name) throws Exception {
+    Replica first = replica(name, NOTES).start();
+    first.close();
+    plain(
+            fileOf(name),
+            "PRAGMA auto_vacuum = NONE",
+            "VACUUM",
+            GAPS,
+            "CREATE TABLE gone (id INTEGER PRIMARY KEY AUTOINCREMENT)",
+            "DROP TABLE gone",
+            "CREATE VIRTUAL TABLE words USING fts5(body)",
+            "INSERT INTO words (rowid, body) VALUES (9, 'word')")
+        .close();
+    assertThat(vacuumMode(fileOf(name))).isZero();
+    SqlDatabase sqlite = SqlDatabase.sqlite();
+    return Replica.hash(new SqliteState(sqlite, sqlite.connect(fileOf(name))));
+  }
+
+  @Test
+  void aReleasedFileIsConvertedWithItsRowidsAtAStartAndAnInstall() throws Exception {
+    String hash = released("a");
+    Files.copy(
+        fileOf("a"), Files.createDirectory(directory.resolve("old")).resolve("state.sqlite"));
+    Files.writeString(SqliteSpace.copyOf(fileOf("a")), "left by a crash");
+    Replica installed = replica("b", NOTES).start();
+    installed.install(directory.resolve("old"), 1);
+
+    for (Replica replica : List.of(replica("a", NOTES).start(), installed)) {
+      assertThat(replica.rows(ROWIDS)).containsExactly("7a", "40b");
+      assertThat(replica.hash()).isEqualTo(hash);
+      assertThat(vacuumMode(replica.context.directory().resolve("state.sqlite"))).isEqualTo(2);
+    }
+    assertThat(SqliteSpace.copyOf(fileOf("a"))).doesNotExist();
+  }
+
+  @Test
+  void aFileIsConvertedWithItsWalButNotUnderAnotherConnection() throws Exception {
+    released("a");
+    Files.createDirectory(directory.resolve("killed"));
+    try (Connection unused = plain(fileOf("a"), "INSERT INTO notes VALUES ('c')")) {
+      for (String suffix : List.of("", "-wal")) {
+        Files.copy(
+            SqliteSpace.sibling(fileOf("a"), suffix),
+            SqliteSpace.sibling(fileOf("killed"), suffix));
+      }
+      assertThat(replica("a", NOTES).start().rows(ROWIDS)).containsExactly("7a", "40b", "41c");
+      assertThat(vacuumMode(fileOf("a"))).isZero();
+    }
+    assertThat(replica("killed", NOTES).start().rows(ROWIDS)).containsExactly("7a", "40b", "41c");
+    assertThat(vacuumMode(fileOf("killed"))).isEqualTo(2);
+  }
+
+  @Test
+  void anInstallLeavesAStrayFolderAlone() throws Exception {
+    Replica source = replica("a", NOTES).start();
+    source.write(GAPS);
+    Replica target = replica("b", NOTES).start();
+    Path stray = Files.createDirectories(directory.resolve("b/saved/inner"));
+    target.install(source.checkpointTo(directory.resolve("checkpoint")), source.index);
+    assertThat(target.rows(ROWIDS)).containsExactly("7a", "40b");
+    assertThat(stray).exists();
+  }
+
+  @Test
+  void temporaryFilesGoToTheMachinesDirectory() throws Exception {
+    assumeTrue(System.getenv("TMPDIR") == null && System.getenv("SQLITE_TMPDIR") == null);
+    replica("it's", NOTES).start();
+    try (Sql other = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
+      assertThat(other.strings("PRAGMA temp_store_directory"))
+          .containsExactly(directory.resolve("it's").toString());
+      other.execute("PRAGMA temp_store_directory = '" + directory + "'");
+      replica("second", NOTES).start();
+      assertThat(other.strings("PRAGMA temp_store_directory"))
+          .containsExactly(directory.toString());
+      other.execute("PRAGMA temp_store_directory = ''");
+    }
+  }
+
+  private Replica imported(Path source, String... steps) throws IOException {
+    Replica replica = replica("a", steps);
+    replica.beforeImport(Optional.of(source));
+    return replica.start();
+  }
+
+  private Path application(String... statements) throws SQLException {
+    Path file = directory.resolve("my app.db");
+    plain(file, statements).close();
+    return file;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"journal_mode = DELETE", "journal_mode = WAL", "auto_vacuum = FULL"})
+  void anImportRunsOnlyTheStepsThatTheFileLacksAndLeavesItAsItIs(String mode) throws Exception {
+    Path source =
+        application(
+            "PRAGMA " + mode,
+            "create table NOTES(body text, seen int)",
+            "INSERT INTO notes (rowid, body) VALUES (7, 'a'), (40, 'b')",
+            "CREATE TABLE undeclared (name TEXT UNIQUE)",
+            "INSERT INTO undeclared VALUES ('x')");
+    byte[] before = Files.readAllBytes(source);
+    String[] steps = {
+      NOTES,
+      GAPS,
+      "ALTER TABLE notes ADD seen INT",
+      "CREATE TABLE added (a)",
+      "INSERT INTO added VALUES (1)"
+    };
+    imported(source, steps).close(); // as a crash before the log knows the group
+
+    Replica replica = imported(source, steps);
+
+    assertThat(replica.index).isEqualTo(1);
+    assertThat(replica.rows(ROWIDS)).containsExactly("7a", "40b");
+    assertThat(replica.rows("SELECT a FROM added")).containsExactly("1");
+    replica.batch(replica.settings(true));
+    assertThat(replica.write("INSERT INTO undeclared VALUES ('x')")).contains("undeclared.name");
+    assertThat(source).hasBinaryContent(before);
+    assertThat(directory).isDirectoryNotContaining("glob:**.db-*");
+
+    replica.close();
+    assertThatThrownBy(() -> imported(source, steps)).hasMessageContaining("holds other data");
+  }
+
+  @Test
+  void anImportIncludesTheWalOfItsSource() throws Exception {
+    Path source = application("PRAGMA journal_mode = WAL", NOTES);
+    try (Connection unused = plain(source, GAPS)) {
+      assertThat(imported(source, NOTES).rows(ROWIDS)).containsExactly("7a", "40b");
+    }
+  }
+
+  @Test
+  void aRefusedImportNamesTheCauseAndChangesNothing() throws Exception {
+    Files.createDirectory(directory.resolve("a"));
+    Path file = Files.move(application(NOTES, GAPS), fileOf("a"));
+    byte[] before = Files.readAllBytes(file);
+    for (String step : List.of("CREATE TABLE", "CREATE TABLE IF NOT EXISTS")) {
+      assertThatThrownBy(() -> imported(file, step + " notes (body TEXT, seen INT)"))
+          .hasMessageContaining("lacks [column notes.seen]");
+    }
+    assertThat(file).hasBinaryContent(before);
+    assertThat(imported(file, NOTES).rows(ROWIDS)).containsExactly("7a", "40b");
+  }
+
+  @Test
+  void anImportRefusesWhatCannotBeReplicated() throws Exception {
+    assertThatThrownBy(() -> imported(directory.resolve("none")))
+        .hasMessageContaining("not a file");
+    assertThatThrownBy(() -> imported(Files.writeString(directory.resolve("text"), "no database")))
+        .hasMessageContaining("not a database");
+    assertThatThrownBy(() -> imported(application())).hasMessageContaining("has no table");
+    Path deferred =
+        application("CREATE TABLE t (a PRIMARY KEY, b REFERENCES t DEFERRABLE INITIALLY DEFERRED)");
+    assertThatThrownBy(() -> imported(deferred)).hasMessageContaining("DEFERRED");
+    Path random = application("DROP TABLE t", "CREATE TABLE t (a DEFAULT (random()))");
+    assertThatThrownBy(() -> imported(random)).hasMessageContaining("not deterministic");
+    assertThat(directory.resolve("a")).isEmptyDirectory();
+  }
+}
