@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.CapturedLog;
+import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
@@ -129,6 +130,7 @@ class AutomaticSkipTest {
 
     assertHalted();
     assertThat(node(1).haltedEntry().orElseThrow().command()).isEqualTo("-4");
+    assertThat(node(1).haltScope()).contains(HaltedEntry.Scope.GROUP);
 
     group.run(Duration.ofSeconds(55));
     assertSkipped(4, 15);
@@ -143,6 +145,7 @@ class AutomaticSkipTest {
 
     assertHalted();
     assertThat(group.failureOf(neighbour)).isInstanceOf(OutcomeUnknownException.class);
+    assertThat(node(down % 3 + 1).haltScope()).contains(HaltedEntry.Scope.GROUP);
 
     group.start(down);
     assertSkipped(1, 15);
