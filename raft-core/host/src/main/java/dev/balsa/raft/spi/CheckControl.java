@@ -20,6 +20,11 @@ public interface CheckControl {
   /** The command that stores these findings, unless those of a later check are stored. */
   byte[] findingsEntry(Findings findings);
 
+  /** The findings in a {@link #findingsEntry}; null for any other entry. */
+  default @Nullable Findings findingsIn(byte[] entry) {
+    return null;
+  }
+
   /** The stored findings. */
   Findings findings();
 

@@ -156,6 +156,15 @@ final class Checks implements CheckControl {
   }
 
   @Override
+  public @Nullable Findings findingsIn(byte[] entry) {
+    return entry.length > 1
+            && entry[1] == Operation.Found.KIND
+            && Skips.decodeOrNull(entry) instanceof Operation.Found found
+        ? found.findings()
+        : null;
+  }
+
+  @Override
   public Findings findings() {
     return findings;
   }

@@ -121,7 +121,9 @@ sealed interface Operation {
   record Check(long id) implements Operation {}
 
   /** Stores what a state check has found. Needs feature level 3. */
-  record Found(Findings findings) implements Operation {}
+  record Found(Findings findings) implements Operation {
+    static final int KIND = 13;
+  }
 
   /**
    * The decision to skip an entry, or what the host applies in place of that {@code entry}. Only
@@ -214,7 +216,7 @@ sealed interface Operation {
       out.writeBoolean(false);
       out.writeLong(check.id());
     } else if (operation instanceof Found found) {
-      out.writeByte(13);
+      out.writeByte(Found.KIND);
       out.writeBoolean(true);
       out.writeLong(found.findings().index());
       out.writeLong(found.findings().epochMillis());

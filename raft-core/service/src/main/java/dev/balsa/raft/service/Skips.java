@@ -183,7 +183,7 @@ final class Skips<R> implements EntrySkipper {
         .array();
   }
 
-  private static @Nullable Operation decodeOrNull(byte[] entry) {
+  static @Nullable Operation decodeOrNull(byte[] entry) {
     try {
       return Operation.CODEC.decode(entry);
     } catch (IOException e) {

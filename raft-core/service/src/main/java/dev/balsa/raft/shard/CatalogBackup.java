@@ -6,9 +6,11 @@ import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.RestoreLayout;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -41,6 +43,10 @@ final class CatalogBackup {
   }
 
   private static GroupImage image(Cluster cluster) {
+    if (cluster.node().oddMembers().contains(cluster.node().self().id())) {
+      String why = "a state check has found this replica of the catalog wrong; back up another";
+      throw new RefusedException(new Refusal(Refusal.Reason.RESTORING, 0, why));
+    }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       cluster.catalog().snapshot().writeTo(out);

@@ -202,6 +202,9 @@ final class Recovery<R> {
       waiting.close();
     }
     waiting.keepOrEnd(entries, awaited, why);
+    if (isSkipExpected) {
+      applier.reportApplied(); // the followers then learn of the commit at once
+    }
   }
 
   /** The machine has thrown for this batch. Returns false if the group must fail. */

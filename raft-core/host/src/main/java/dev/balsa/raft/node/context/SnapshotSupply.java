@@ -7,6 +7,7 @@ import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.ExponentialBackoff;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +49,7 @@ public final class SnapshotSupply implements GroupPart {
 
   private long failedAt;
   private boolean isLeader;
+  private BooleanSupplier isAllowed = () -> true;
 
   public SnapshotSupply(HostContext context, GroupHandle group) {
     this.context = context;
@@ -55,6 +57,16 @@ public final class SnapshotSupply implements GroupPart {
     this.electionTicks = context.options.electionTicks();
     this.checkpoint = new Deadline("checkpoint");
     this.snapshot = new Deadline("snapshot");
+  }
+
+  /** Sets {@link #isAllowed}. Called before the group runs. */
+  public void allowWhile(BooleanSupplier condition) {
+    isAllowed = condition;
+  }
+
+  /** Whether this member may offer its state; false if a state check may have named it as odd. */
+  public boolean isAllowed() {
+    return isAllowed.getAsBoolean();
   }
 
   /** An attempt to make or send a follower's snapshot or checkpoint has failed. */

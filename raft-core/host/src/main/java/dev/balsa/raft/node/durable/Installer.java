@@ -6,6 +6,7 @@ import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.MachineDirectory.Stage;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.jspecify.annotations.NullMarked;
@@ -134,12 +135,24 @@ final class Installer {
 
   /** The machine has opened a new database. */
   synchronized void onReplaced() throws IOException {
-    if (fence.reason() != null || old.readMark() != null) {
+    if (fence.reason() != null || old.readMark() != null || mayDiffer()) {
       old.keep();
       old.unmark();
     }
     // Under the lock, or a late recordDiscard would mark the new database.
     fence.lower();
+  }
+
+  /**
+   * Whether the new state records a difference between replicas. The old one may then be the right
+   * one. The new state is asked, because this member may have missed the check.
+   */
+  private boolean mayDiffer() {
+    return machine
+        .machineControl()
+        .flatMap(MachineControl::checks)
+        .filter(checks -> checks.findings().hasDifference())
+        .isPresent();
   }
 
   private void retire(long index) throws IOException {

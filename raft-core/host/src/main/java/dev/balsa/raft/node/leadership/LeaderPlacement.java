@@ -16,12 +16,14 @@ import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The leadership transfers that one group makes unasked: to a voter of higher priority, for the
- * {@link LeaderBalancer}, when it cannot apply or give a follower a snapshot, and when it stops.
+ * {@link LeaderBalancer}, when it cannot apply or give a follower a snapshot, when its state is
+ * odd, and when it stops.
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
@@ -75,6 +77,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private boolean isOutranked;
 
   private BooleanSupplier cannotApply = () -> false;
+  private LongPredicate isOdd = member -> false;
   private boolean isLeader;
 
   /** The last tick at which this member did not lead. */
@@ -117,6 +120,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** Has leadership transferred while this holds. Called before the group runs. */
   public void leaveWhile(BooleanSupplier cannotApply) {
     this.cannotApply = cannotApply;
+  }
+
+  /** Keeps leadership from the members whose state is odd. Called before the group runs. */
+  public void avoid(LongPredicate isOdd) {
+    this.isOdd = isOdd;
   }
 
   /** Called after each turn that may have changed the leader or the configuration. */
@@ -206,7 +214,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
             || (isLeader
                 && (cannotServeSnapshot.getAsBoolean()
                     || cannotApply.getAsBoolean()
-                    || isTooSlow()))
+                    || isTooSlow()
+                    || isOdd.test(self)))
         ? nextCheck
         : NEVER;
   }
@@ -220,6 +229,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     Status status = core.status();
     if (cannotApply.getAsBoolean()) {
       transferToNext(status, now, true, "this member has stopped applying");
+    } else if (isOdd.test(self) && now - followedAt >= electionTicks) {
+      // Not pinned, so that priorities apply among the others. Followers first report their lag.
+      transferToNext(status, now, false, "a state check has named this member as odd");
     } else if (isTooSlow()) {
       // Not pinned: a preferred member gets leadership back when it has caught up.
       transferToNext(status, now, false, "this member's state machine is behind");
@@ -243,8 +255,12 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private void transferToNext(Status status, long now, boolean isPinned, String cause) {
     status.progress().stream()
         .map(Status.PeerProgress::id)
-        .filter(id -> isFit(status, id) && !backoff(id).isPausing(now))
-        .min((a, b) -> Long.compareUnsigned(a - self, b - self))
+        .filter(id -> applies(id) && hasLog(status, id) && !backoff(id).isPausing(now))
+        // An odd leader is better only than one that serves nothing.
+        .filter(id -> !isOdd.test(id) || cannotApply.getAsBoolean())
+        .min(
+            Comparator.comparing((Long id) -> isOdd.test(id))
+                .thenComparing(id -> id - self, Long::compareUnsigned))
         .ifPresent(id -> maybeTransfer(status, id, isPinned, cause));
   }
 
@@ -309,6 +325,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         .filter(peer -> status.transferee() == 0 && hasLog(status, peer.id()))
         .max(
             Comparator.comparingLong((Status.PeerProgress peer) -> lag.appliedBy(peer.id()))
+                .thenComparing(peer -> !isOdd.test(peer.id()))
                 .thenComparingInt(peer -> priorityOf(peer.id()))
                 .thenComparingInt(peer -> -balancer.leadersOn(peer.id()))
                 .thenComparingLong(Status.PeerProgress::match))
@@ -318,7 +335,10 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   /** The target of a transfer that names none; 0 for the core's choice, which sees only logs. */
   public long anyTarget() {
-    return core.status().progress().stream().allMatch(peer -> applies(peer.id())) ? 0 : successor();
+    return core.status().progress().stream()
+            .allMatch(peer -> applies(peer.id()) && !isOdd.test(peer.id()))
+        ? 0
+        : successor();
   }
 
   /** The group has stopped. */
@@ -330,7 +350,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   // ---------------------------------------------------------------- any transfer
 
   private boolean isFit(Status status, long peer) {
-    return applies(peer) && hasLog(status, peer);
+    return applies(peer) && hasLog(status, peer) && !isOdd.test(peer);
   }
 
   private boolean applies(long peer) {

@@ -12,6 +12,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.apply.ParkedReads;
+import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
@@ -61,6 +62,7 @@ import dev.balsa.raft.node.storage.Retries;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
@@ -115,6 +117,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final MemberPolls polls;
   private final EntrySkips skips;
   private final StateChecks checks;
+  private final OddReplicas odd;
   private final LeaderPlacement placement;
   private final GroupGates gates;
   private final ElectionPacer.Ticket firstElection;
@@ -156,6 +159,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.clock = new GroupClock(context, host, core);
     this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
     this.status = new GroupStatus(core, snapshots::allFailures);
+    MachineControl control = applier.control();
+    CheckControl checked = control == null ? null : control.checks().orElse(null);
+    this.odd = new OddReplicas(context, this, core, status::last, checked);
+    snapshots.supply().allowWhile(odd::maySupply);
     SnapshotInstall install = new SnapshotInstall(context, this, core, applier, snapshots);
     Retries retries = new Retries(context, this);
     this.repair =
@@ -186,7 +193,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             lag,
             leaderTerm,
             snapshots::cannotServe);
-    MachineControl control = applier.control();
     this.polls = control == null ? null : new MemberPolls(context, core, control);
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
@@ -195,12 +201,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
     this.stateReplacement =
         new StateReplacement(context, this, core, queries, snapshots, repair.state());
-    this.recovery = new GroupRecovery(context, this, core, snapshots, sleep::onActivity);
+    this.recovery = new GroupRecovery(context, this, core, snapshots, odd, sleep::onActivity);
     this.captures = new GroupCaptures(context, this, core, snapshots, control);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
-    CheckControl checked = control == null ? null : control.checks().orElse(null);
     this.checks =
         checked == null ? null : new StateChecks(context, this, core, queries, requests, checked);
     SuspensionWatch suspension =
@@ -210,6 +215,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
         skipper == null
             ? null
             : new EntrySkips(context, shared, skipper, queries, suspension, sleep::onActivity);
+    placement.avoid(odd::isOdd);
     placement.leaveWhile(
         () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
     // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
@@ -234,6 +240,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             stateReplacement,
             recovery,
             checks,
+            odd,
             sleep,
             shapes,
             settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
@@ -304,6 +311,16 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public StateChecks checks() {
     return checks;
+  }
+
+  /** For any thread. */
+  public OddReplicas oddReplicas() {
+    return odd;
+  }
+
+  @Override
+  public void requireStateToSupply() throws IOException {
+    odd.requireNotOdd();
   }
 
   /** What state checks have found. For any thread. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -40,6 +41,7 @@ public final class GroupRecovery implements GroupPart {
   private final GroupHandle group;
   private final GroupCore core;
   private final GroupSnapshots snapshots;
+  private final OddReplicas odd;
   private final Runnable wake;
 
   /** The successor for which the state is, or is being, set aside. */
@@ -54,11 +56,13 @@ public final class GroupRecovery implements GroupPart {
       GroupHandle group,
       GroupCore core,
       GroupSnapshots snapshots,
+      OddReplicas odd,
       Runnable wake) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.snapshots = snapshots;
+    this.odd = odd;
     this.wake = wake;
   }
 
@@ -89,6 +93,11 @@ public final class GroupRecovery implements GroupPart {
     return hasState() || databaseIndex() > 0
         ? ""
         : "its state machine is reopening, or waits for a peer's state";
+  }
+
+  /** Whether a state check has named it as odd. */
+  public boolean isOdd() {
+    return odd.isSelfOdd();
   }
 
   /** Whether it has stopped at an entry that it cannot apply. */

@@ -169,7 +169,8 @@ public final class StateReplacement implements GroupPart {
         && !core.isRestoring()
         && !group.health().suspension().isSuspended()
         && !group.health().stateFence().isRaised()
-        && core.status().appliedIndex() >= index;
+        && core.status().appliedIndex() >= index
+        && snapshots.supply().isAllowed();
   }
 
   @Override
@@ -196,7 +197,7 @@ public final class StateReplacement implements GroupPart {
           new Refusal(
               Refusal.Reason.TIMED_OUT,
               status.leader(),
-              "no other voter has answered that it can supply the state; they are down, behind, halted or being repaired. Nothing was changed"));
+              "no other voter has answered that it can supply the state; they are down, behind, halted, odd or being repaired. Nothing was changed"));
     } else {
       asking.ask(status.membership(), now);
     }

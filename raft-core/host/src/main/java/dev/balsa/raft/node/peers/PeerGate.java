@@ -266,6 +266,9 @@ public final class PeerGate implements Transport.Listener {
   @Override
   public SnapshotStore.Source openSnapshot(long group, EntryId snapshot) throws IOException {
     PeerGroup at = groups.find(group);
+    if (at != null) {
+      at.requireStateToSupply();
+    }
     Runnable onFault = at == null ? () -> {} : () -> at.onSnapshotUnreadable(snapshot.index());
     return Marker.requireState(
         group, WatchedSnapshot.open(context.storage.snapshots(), group, snapshot, onFault));
@@ -282,6 +285,7 @@ public final class PeerGate implements Transport.Listener {
     if (at.checkpoints() == null || at.membership().featureLevel() < Marker.FEATURE_LEVEL) {
       return end == 0 ? openSnapshot(group, snapshot) : null;
     }
+    at.requireStateToSupply();
     return at.checkpoints().open(snapshot, end);
   }
 

@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.durable.CheckpointServer;
+import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public interface PeerGroup extends GroupHandle {
   default boolean isRemoved() {
     return false;
   }
+
+  /** Throws if this replica must not give its state to a peer. */
+  default void requireStateToSupply() throws IOException {}
 
   /** Null unless the group's state machine is durable. */
   default @Nullable CheckpointServer checkpoints() {

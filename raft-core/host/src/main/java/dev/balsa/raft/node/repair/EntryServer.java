@@ -109,7 +109,7 @@ final class EntryServer {
     serving.remove(request.from());
     afterRead.run();
     Status status = core.status();
-    SnapshotMetadata snapshot = snapshots.servable();
+    SnapshotMetadata snapshot = snapshots.supply().isAllowed() ? snapshots.servable() : null;
     Route route = Route.of(status, request.route().from());
     context.transport.send(
         group.id(), new RepairResponse(route, status.hardState().term(), found, snapshot));
