@@ -131,9 +131,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     if (!isStateChangeInProgress()) {
       onWriteInRead();
     }
-    if (failure == null) { // apply may react to a storage error, which a replay will not meet
-      recordWriteForReplay((Object[]) parts);
-    }
+    recordWriteForReplay((Object[]) parts);
     if (!hasSavePoint) {
       pending.setSavePoint();
       hasSavePoint = true;
@@ -174,6 +172,11 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       hasSavePoint = false;
       pending.rollbackToSavePoint();
     }
+  }
+
+  @Override
+  protected boolean hasDatabaseFailed() {
+    return failure != null;
   }
 
   private void requireNoFailure() throws RocksDBException {

@@ -49,6 +49,24 @@ class RocksFaultsTest {
     return root.resolve("checkpoint");
   }
 
+  @Test
+  void aReplayWithOtherWritesIsNotCommitted() throws Exception {
+    try (ScriptMachine machine = open(PLAIN)) {
+      machine.machineControl().orElseThrow().skipper().orElseThrow().compareReplays(0, 0);
+      List<byte[]> failing = List.of(keyed("a", "put,a,1"), new byte[0]);
+      for (int run = 0; run < 2; run++) {
+        assertThatThrownBy(() -> machine.applyAll(failing)).hasMessageContaining("not decode");
+        machine.reopenAfterFailure();
+      }
+
+      assertThatThrownBy(() -> machine.applyAll(List.of(keyed("a", "put,a,2"))))
+          .hasMessageContaining("other writes than its first run");
+
+      assertThat(machine.reopenAfterFailure()).isZero();
+      assertThat(machine.run("get,a")).isEqualTo("[none]");
+    }
+  }
+
   private static Path file(Path directory, String part) throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files.filter(file -> file.getFileName().toString().contains(part)).findAny().get();

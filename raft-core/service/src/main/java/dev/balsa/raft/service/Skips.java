@@ -120,7 +120,7 @@ final class Skips<R> implements EntrySkipper {
 
   @Override
   public boolean hasReplayDiffered() {
-    return table.replays.hasDiffered;
+    return table.replays.hasDiffered();
   }
 
   @Override

@@ -83,7 +83,9 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         skips.hasCommandThrown = false;
         table.replays.beginEntry();
         Applied<R> applied = applyEntry(batch.commandNoCopy(i), index);
-        table.replays.endEntry(index); // before the commit, which must not store a difference
+        if (!hasDatabaseFailed()) {
+          table.replays.endEntry(index); // before the commit, which must not store a difference
+        }
         batch.result(i, applied);
       }
       index = batch.lastIndex();
@@ -230,7 +232,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
             "apply has rejected the command, which needs the preset and feature level 3: " + e, e);
       }
       undoRejectedCommand();
-      table.replays.onRejected(e);
+      table.replays.onRejected(e.code());
       throw new SessionTable.Undone(e.asResult());
     } finally {
       ownFailure = null;
@@ -247,10 +249,9 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   }
 
   /**
-   * Whether the database has failed during the current command, even if {@code apply} caught that.
-   * Such a command is never skipped automatically. A base class for a database overrides this,
-   * unless its failures always have an {@link IOException} or {@code SQLException} among their
-   * causes. The default is false.
+   * Whether the database has failed in this batch, even if the application caught that, so that the
+   * commit will fail. The entry is then neither skipped automatically nor compared with its replay.
+   * For a base class for a database to override; the default is false.
    */
   protected boolean hasDatabaseFailed() {
     return false;
@@ -264,7 +265,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    *     java.time} values count; they are not kept
    */
   protected final void recordWriteForReplay(@Nullable Object... parts) {
-    table.replays.onWrite(parts);
+    // The application may react to a storage error, which a replay will not meet.
+    if (!hasDatabaseFailed()) {
+      table.replays.onWrite(parts);
+    }
   }
 
   /**

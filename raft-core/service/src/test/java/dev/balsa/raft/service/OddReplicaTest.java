@@ -204,6 +204,7 @@ class OddReplicaTest {
   @ValueSource(booleans = {false, true})
   void installKeepsTheOldDatabaseOnlyWhileACheckIsUndecided(boolean isChecked) throws IOException {
     start(true);
+    group.await(node(3).takeSnapshot());
     compactWithoutMemberThree();
     if (isChecked) {
       assertThat(check().verdict()).isEqualTo(StateCheck.Verdict.UNDECIDED);

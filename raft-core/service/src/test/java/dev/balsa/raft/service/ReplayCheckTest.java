@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.replay.ReplayCheck;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,6 +138,70 @@ class ReplayCheckTest {
     group.crash(id);
     group.start(id);
     group.assertTotal(1);
+  }
+
+  /** Once gives a wrong result, because its storage fails during the command. */
+  private static final class Faulty extends Total.Durable {
+    private final boolean reports;
+    private MachineContext context;
+    private boolean hasFailed;
+    boolean fails;
+
+    Faulty(Path file, boolean reports) {
+      super(file);
+      this.reports = reports;
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      if (!fails) {
+        return super.apply(amount, index);
+      }
+      fails = false;
+      hasFailed = !reports;
+      if (reports) {
+        context.reportFailure(Fragile.OnDisk.full());
+      }
+      return -1L;
+    }
+
+    @Override
+    protected boolean hasDatabaseFailed() {
+      return hasFailed;
+    }
+
+    @Override
+    protected void commit(long index) {
+      if (hasFailed) {
+        throw new IllegalStateException(Fragile.OnDisk.full());
+      }
+      super.commit(index);
+    }
+
+    @Override
+    protected long openDatabase(MachineContext context) throws IOException {
+      this.context = context;
+      flush().toCompletableFuture().join();
+      return 0;
+    }
+
+    @Override
+    protected long reopenDatabaseAfterFailure() throws IOException {
+      hasFailed = false;
+      return super.openDatabase(context);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void resultThatAStorageFaultHasSpoiledIsNotCompared(boolean reports) {
+    start(id -> new Faulty(directory.resolve("db" + id), reports));
+    propose(1);
+    ((Faulty) group.machines.get(group.follower())).fails = true;
+
+    propose(10);
+
+    group.assertTotal(11);
   }
 
   @Test

@@ -354,7 +354,7 @@ public final class GroupApplier<R> {
       return false;
     }
     if (recovery != null) {
-      recovery.afterBatch(batch.lastIndex());
+      recovery.afterBatch(entries);
     }
     if (health.suspension().isReported()) {
       // The database may have lost writes that these commands read. The reopening follows.

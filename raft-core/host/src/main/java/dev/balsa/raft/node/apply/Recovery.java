@@ -181,10 +181,11 @@ final class Recovery<R> {
     return all == null ? null : Arrays.copyOfRange(all, from, to);
   }
 
-  /** The machine has applied a batch that ends at this index. */
-  void afterBatch(long index) {
-    policy.onTried(index);
-    compareReplays(Long.MAX_VALUE);
+  /** The machine has applied these entries. */
+  void afterBatch(List<Entry> entries) {
+    policy.onTried(entries.get(entries.size() - 1).index());
+    // After a reported fault they may have read a state without earlier writes, and get no answer.
+    compareReplays(suspension.isReported() ? entries.get(0).index() : Long.MAX_VALUE);
   }
 
   /** No replay begins below the log's snapshot. */
@@ -213,7 +214,9 @@ final class Recovery<R> {
     boolean isNew =
         policy.onTried(failedIndex > 0 ? failedIndex : entries.get(entries.size() - 1).index());
     isDirty = true;
-    if (skipper != null && skipper.hasReplayDiffered()) {
+    if (suspension.isReported()) {
+      compareReplays(entries.get(0).index()); // as in afterBatch
+    } else if (skipper != null && skipper.hasReplayDiffered()) {
       onReplayDiffered(cause);
       return true;
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.replay;
 
 import java.time.temporal.Temporal;
 import java.util.Arrays;
@@ -17,14 +17,11 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> The one that applies commands.
  */
 @NullMarked
-final class ReplayCheck {
+public final class ReplayCheck {
   /** When so many follow the snapshot, the older half is forgotten. */
-  static final int MAX_ENTRIES = 1 << 20;
+  public static final int MAX_ENTRIES = 1 << 20;
 
   private static final int UNKNOWN = 0;
-
-  /** Whether the current batch has failed in the comparison. */
-  boolean hasDiffered;
 
   private final CRC32C crc = new CRC32C();
 
@@ -35,6 +32,7 @@ final class ReplayCheck {
   private int[] checksums = {};
 
   private long first;
+  private boolean hasDiffered;
 
   /** A sum, because the order of a command's writes may vary without any effect on the state. */
   private long sum;
@@ -49,7 +47,7 @@ final class ReplayCheck {
   private boolean isFailedWriteRepeated;
 
   /** Keeps only the entries between these indexes. */
-  void keep(long after, long before) {
+  public void keep(long after, long before) {
     isOn = true;
     if (failedIndex >= before) {
       failedIndex = 0;
@@ -66,18 +64,18 @@ final class ReplayCheck {
     return (int) Math.max(0, Math.min(checksums.length, index - first));
   }
 
-  void beginEntry() {
+  public void beginEntry() {
     sum = 0;
     isFailedWriteRepeated = false;
     hasDiffered = false;
   }
 
-  void beginCommand() {
+  public void beginCommand() {
     sumBeforeCommand = sum;
     lastWrite = 0;
   }
 
-  void onWrite(@Nullable Object[] parts) {
+  public void onWrite(@Nullable Object[] parts) {
     long hash = 1;
     for (Object part : parts) {
       hash = mix(hash + hashOf(part));
@@ -88,20 +86,25 @@ final class ReplayCheck {
   }
 
   /** Takes the encoded result of a command. */
-  void onResult(byte[] result) {
+  public void onResult(byte[] result) {
     sum += mix(~(long) hashOf(result));
   }
 
-  boolean isOn() {
+  public boolean isOn() {
     return isOn;
   }
 
-  /** The command's writes are undone. */
-  void onRejected(RejectedException rejection) {
-    sum = sumBeforeCommand + mix(1L + rejection.code().hashCode());
+  /** Whether the last entry has failed in the comparison. */
+  public boolean hasDiffered() {
+    return hasDiffered;
   }
 
-  void onThrown(long index) {
+  /** The command is rejected with this code, and its writes are undone. */
+  public void onRejected(String code) {
+    sum = sumBeforeCommand + mix(1L + code.hashCode());
+  }
+
+  public void onThrown(long index) {
     if (lastWrite != 0) {
       failedIndex = index;
       failedWrite = lastWrite;
@@ -109,7 +112,7 @@ final class ReplayCheck {
   }
 
   /** Throws if the entry has had another effect before. */
-  void endEntry(long index) {
+  public void endEntry(long index) {
     // Entries below the first are forgotten, or preceded this object.
     if (!isOn || (index < first && checksums.length > 0)) {
       return;
