@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
@@ -87,6 +88,38 @@ class ShardedSimulationTest {
                   }
                 }),
         "but the model returns");
+  }
+
+  @Test
+  void namesARestoreThatForgetsAField() {
+    assertFinds(
+        with(
+            () ->
+                new Leases(Leases.COMMANDS) {
+                  @Override
+                  protected void restoreState(State snapshot) {
+                    state = new State(snapshot.ends(), 0);
+                  }
+                }),
+        "right after a restore: restoreState (or restore) forgets a field");
+  }
+
+  @Test
+  @Tag("slow")
+  void aMachineThatCannotReopenIsRestartedAfterASkipOrAPassingFault() {
+    SimulationReport report =
+        ShardedSimulation.of(new DurableLeases.Service(2, false))
+            .shards(1)
+            .faults(
+                Faults.exactly(
+                    "skip 500000000 2000000000 01",
+                    "skip 1500000000 2000000000 02",
+                    "reopen 3000000000 500000000 03"))
+            .duration(Duration.ofSeconds(4))
+            .seeds(1)
+            .check();
+
+    assertThat(report.faultsWithoutEffect()).doesNotContain("skip");
   }
 
   @Test

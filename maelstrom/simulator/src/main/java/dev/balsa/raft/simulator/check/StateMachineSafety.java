@@ -6,6 +6,7 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -22,6 +23,9 @@ public final class StateMachineSafety implements Checker {
 
   /** By member: the last index applied in its present run. */
   private final PerMember<Long> lastApplied = new PerMember<>();
+
+  /** By member: the highest index that it had applied in its present run before an undo. */
+  private final PerMember<Long> undone = new PerMember<>();
 
   public StateMachineSafety(Verdict verdict, CommittedLog committed) {
     this.verdict = verdict;
@@ -56,6 +60,19 @@ public final class StateMachineSafety implements Checker {
   @Override
   public void onRecovered(Observed member, MemberLog found) {
     lastApplied.put(member, null);
+    undone.put(member, null);
+  }
+
+  /** The member goes back to an earlier state after a failure, and will replay its log. */
+  public void onUndo(Observed member) {
+    undone.put(member, highestApplied(member));
+    lastApplied.put(member, null);
+  }
+
+  private long highestApplied(Observed member) {
+    return Math.max(
+        Objects.requireNonNullElse(lastApplied.get(member), 0L),
+        Objects.requireNonNullElse(undone.get(member), 0L));
   }
 
   @Override
@@ -104,8 +121,7 @@ public final class StateMachineSafety implements Checker {
   @Override
   public void onToldApplied(Observed member, long index) {
     Entry entry = committed.entry(index);
-    Long applied = lastApplied.get(member);
-    if (entry != null && entry.type() == EntryType.NORMAL && (applied == null || applied < index)) {
+    if (entry != null && entry.type() == EntryType.NORMAL && highestApplied(member) < index) {
       verdict.violated(
           Property.STATE_MACHINE_SAFETY,
           member + " takes " + entry.id() + " for applied before it is");

@@ -140,8 +140,11 @@ final class MemberRun<R> extends Program {
 
   @Override
   public void onGroupFailed(long group, Throwable cause) {
-    // A host whose groups change at run time outlives them, so its operator ends the process.
-    if (world.shards().isEnabled()) {
+    if (process().onHalt(group)) {
+      return;
+    }
+    // A host outlives a halted group, and any if they change at run time. Its operator ends it.
+    if (world.shards().isEnabled() || node.haltedEntry().isPresent()) {
       member.onStopped(cause);
     }
   }

@@ -162,7 +162,9 @@ public final class SimulatedMember<R> extends Machine {
 
   @Override
   protected void onStartFailed(Exception cause) {
-    if (cause instanceof PeerRefusalException || database().isCorrupt()) {
+    if (cause instanceof PeerRefusalException
+        || database().isCorrupt()
+        || hosted().hasFailed(Observed.GROUP)) {
       onStopped(cause);
     } else if (cause instanceof RuntimeException bug) {
       throw bug;
@@ -300,7 +302,7 @@ public final class SimulatedMember<R> extends Machine {
     if (database().isCorrupt()) {
       world.marks().on(Excuse.DATABASE_DELETED);
       deletesDatabase = true;
-    } else if (!disk().hasFailed() && !(isUp() && machine().hasFailed())) {
+    } else if (!disk().hasFailed() && !hosted().hasFailed(Observed.GROUP)) {
       requireDamage("stopped", cause);
     }
     exit();

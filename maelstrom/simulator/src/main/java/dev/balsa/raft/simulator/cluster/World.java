@@ -263,6 +263,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     return !member.hasStopped()
         && !member.disk().isDoubtful()
         && !member.database().isBehind()
+        && !member.hosted().isReplacing
         && member.repair().isIntact();
   }
 

@@ -22,6 +22,8 @@ public enum ShardEvent {
   REINSTATE,
   BACKUP,
   RESTORE,
+  BACKUP_DISK_ERROR,
+  RESTORE_DISK_ERROR,
   UPGRADE,
   ROLLBACK,
   EARLY_RAISE,
@@ -29,7 +31,7 @@ public enum ShardEvent {
   OLD_BINARY;
 
   public boolean needsDrill() {
-    return this == RECOVER || this == REINSTATE || this == BACKUP || this == RESTORE;
+    return compareTo(RECOVER) >= 0 && !needsUpgrade();
   }
 
   public boolean needsUpgrade() {

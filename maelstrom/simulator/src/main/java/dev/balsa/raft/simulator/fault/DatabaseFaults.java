@@ -42,8 +42,28 @@ public final class DatabaseFaults {
     if (world.databases().isEmpty()) {
       return null;
     }
-    members.forEach(member -> member.planned().fatalStep = step);
-    return () -> members.forEach(member -> member.planned().fatalStep = null);
+    members.forEach(member -> member.hosted().fatalStep = step);
+    return () -> members.forEach(member -> member.hosted().fatalStep = null);
+  }
+
+  /** For a while a member's databases fail for a cause that passes, such as a full disk. */
+  public static @Nullable Runnable passingFault(Cluster<?> world, SeededRandom chance) {
+    Machine member = Victims.often(world, chance);
+    if (!member.isUp() || world.databases().isEmpty()) {
+      return null;
+    }
+    member.hosted().isStorageFailing = true;
+    return () -> member.hosted().isStorageFailing = false;
+  }
+
+  /** Each member loses one open transaction with answered commands, and must replay them. */
+  public static @Nullable Runnable lostTransaction(Cluster<?> world, SeededRandom chance) {
+    if (world.databases().isEmpty()) {
+      return null;
+    }
+    List<Machine> members = List.copyOf(world.members());
+    members.forEach(member -> member.hosted().losesTransactionAfter = chance.logUniform(1, 4));
+    return () -> members.forEach(member -> member.hosted().losesTransactionAfter = 0);
   }
 
   /** A member's database is deleted, and its log stays. */

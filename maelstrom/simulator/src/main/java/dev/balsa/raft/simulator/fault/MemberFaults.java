@@ -36,8 +36,8 @@ public final class MemberFaults {
     if (!member.isUp()) {
       return null;
     }
-    member.planned().failsNextBatch = true;
-    return () -> member.planned().failsNextBatch = false;
+    member.hosted().failsNextBatch = true;
+    return () -> member.hosted().failsNextBatch = false;
   }
 
   /** What is left of what was not synced: in half of all crashes nothing. */

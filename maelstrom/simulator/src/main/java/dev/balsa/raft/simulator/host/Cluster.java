@@ -14,6 +14,7 @@ import dev.balsa.raft.simulator.disk.Groups;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.network.Surroundings;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
+import dev.balsa.raft.simulator.service.FailingCommands;
 import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
@@ -56,6 +57,7 @@ public abstract class Cluster<M extends Machine> {
   private final List<M> machines = new ArrayList<>();
 
   private final Triggers triggers;
+  private final Map<Long, FailingCommands> failingCommands = new TreeMap<>();
   private final boolean setsLeases;
   private long crashes;
   private boolean isOpen = true;
@@ -88,9 +90,11 @@ public abstract class Cluster<M extends Machine> {
     return with(features, NodeOptions.builder());
   }
 
-  /** Adds repair and the preset, if they are among the features. */
+  /** Adds repair, automatic skips and the preset, if they are among the features. */
   public static NodeOptions.Builder with(Set<Feature> features, NodeOptions.Builder options) {
     options.repair(features.contains(Feature.REPAIR));
+    // So few that some seeds reach the limit, and the operator has to skip.
+    options.automaticSkipsPerMinute(features.contains(Feature.AUTOMATIC_SKIPS) ? 3 : 0);
     // The preset's own interval would never end within a run.
     return features.contains(Feature.PRESET)
         ? options.stateCheckInterval(Duration.ofSeconds(3)).preset()
@@ -156,6 +160,10 @@ public abstract class Cluster<M extends Machine> {
   /** The databases that have been opened so far. */
   public List<DatabaseFiles> databases() {
     return List.of();
+  }
+
+  public final FailingCommands failingCommands(long group) {
+    return failingCommands.computeIfAbsent(group, any -> new FailingCommands());
   }
 
   /** A Raft checker of this group has found a violation. */

@@ -15,7 +15,8 @@ public enum Feature {
   SHARDS,
   MISTAKES,
   ALL_FOUNDERS,
-  PRESET;
+  PRESET,
+  AUTOMATIC_SKIPS;
 
   /** Its name in reports. */
   @Override

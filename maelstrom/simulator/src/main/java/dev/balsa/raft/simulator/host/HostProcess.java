@@ -4,10 +4,13 @@ package dev.balsa.raft.simulator.host;
 import dev.balsa.raft.lease.LeaseReads;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.Agent;
+import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.disk.ObservedLogEngine;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
+import dev.balsa.raft.simulator.service.HostedMachines;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.trace.TraceSink;
@@ -121,6 +124,24 @@ public final class HostProcess implements Turns.Member {
 
   public RaftHost host() {
     return Objects.requireNonNull(host);
+  }
+
+  HostedMachines hosted() {
+    return machine.hosted();
+  }
+
+  /** Whether a failure that the listener has got is only a halt at an injected failure. */
+  public boolean onHalt(long group) {
+    RaftNode<?> node = host().find(group).orElse(null);
+    boolean isInjected =
+        node != null
+            && node.haltedEntry()
+                .map(entry -> cluster.failingCommands(group).contains(entry.index()))
+                .orElse(node.state() == NodeState.RUNNING && hosted().wasInterrupted(group));
+    if (isInjected) {
+      hosted().effects.add(HostedMachines.Effect.HALT);
+    }
+    return isInjected;
   }
 
   /** The group must have been started in this process. */

@@ -20,6 +20,7 @@ public final class LeaderCallbacks {
   private long lastTerm;
   private boolean isReady;
   private boolean isOverdue;
+  private boolean mayRepeatTerm;
   private CompletableFuture<?> timer = CompletableFuture.completedFuture(null);
 
   public LeaderCallbacks(Watch replica) {
@@ -28,7 +29,7 @@ public final class LeaderCallbacks {
 
   /** {@code lastApplied} is the index of the last command that the state machine has. */
   public void onReady(long term, long lastApplied) {
-    if (isReady || term <= lastTerm) {
+    if (isReady || term < lastTerm || (term == lastTerm && !mayRepeatTerm)) {
       violated(
           "is ready in term "
               + term
@@ -46,6 +47,11 @@ public final class LeaderCallbacks {
     lastTerm = term;
     isReady = true;
     isOverdue = false;
+  }
+
+  /** A leader that has halted or reopened its database is ready again in the same term. */
+  void allowSameTerm() {
+    mayRepeatTerm = true;
   }
 
   public void onLost(long term) {

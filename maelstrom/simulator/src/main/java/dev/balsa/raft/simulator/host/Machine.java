@@ -15,8 +15,8 @@ import dev.balsa.raft.simulator.network.Frame;
 import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
 import dev.balsa.raft.simulator.network.TransportOwner;
+import dev.balsa.raft.simulator.service.HostedMachines;
 import dev.balsa.raft.simulator.service.MachineOwner;
-import dev.balsa.raft.simulator.service.PlannedFaults;
 import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.LogEngine;
@@ -51,7 +51,7 @@ public abstract class Machine
   private final SeededRandom chance;
   private final MemberClock clock;
   private final SimulatedDisk disk;
-  private final PlannedFaults planned = new PlannedFaults();
+  private final HostedMachines hosted;
   private final ArrayDeque<Runnable> whilePaused = new ArrayDeque<>();
   private final ArrayDeque<Runnable> afterwards = new ArrayDeque<>();
 
@@ -73,6 +73,7 @@ public abstract class Machine
   protected Machine(long id, Cluster<?> cluster) {
     this.id = id;
     this.cluster = cluster;
+    this.hosted = new HostedMachines(cluster::failingCommands);
     this.chance = cluster.chance().fork("member", id);
     this.clock = new MemberClock(cluster.scheduler()::now, CLOCK_BEGIN * id, this::onClockChanged);
     this.disk =
@@ -142,8 +143,8 @@ public abstract class Machine
   }
 
   @Override
-  public final PlannedFaults planned() {
-    return planned;
+  public final HostedMachines hosted() {
+    return hosted;
   }
 
   /** The machine must be up. */
@@ -401,7 +402,7 @@ public abstract class Machine
     isPaused = false;
     whilePaused.clear();
     afterwards.clear();
-    planned.onCrashed();
+    hosted.onCrashed();
     onCrashed(disk.crash(mode));
     cluster.onCrash();
     if (isSupervised()) {

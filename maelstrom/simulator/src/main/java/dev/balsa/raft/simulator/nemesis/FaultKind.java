@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.nemesis;
 
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.fault.Ambush;
+import dev.balsa.raft.simulator.fault.ApplyFaults;
 import dev.balsa.raft.simulator.fault.ClockFaults;
 import dev.balsa.raft.simulator.fault.DatabaseFaults;
 import dev.balsa.raft.simulator.fault.DirectoryFaults;
@@ -176,6 +177,11 @@ public enum FaultKind {
       seldom(),
       moment(),
       service(DatabaseFaults::corrupt).or(shards(ShardFaults::corruptDatabase))),
+  HALT(seldom(), briefly(), ApplyFaults.of(ApplyFaults::halt)),
+  SKIP(often(), seconds(), ApplyFaults.of(ApplyFaults::skip)),
+  REPLACE_STATE(often(), briefly(), ApplyFaults.of(ApplyFaults::replaceState)),
+  REOPEN(often(), briefly(), DatabaseFaults::passingFault),
+  LOST_TRANSACTION(often(), seconds(), DatabaseFaults::lostTransaction),
   ODD_SIZED_SHARD(soon(), seconds(), shards(ShardFaults::oddSizedShard)),
   AMBUSH(soon(), seconds(), Ambush::begin),
 

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
+import dev.balsa.raft.simulator.service.HostedMachines.Effect;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -64,6 +65,11 @@ public final class Nemesis {
                             .anyMatch(files::hasDiedIn));
             case LOST_DATABASE, OLDER_DATABASE, CORRUPT_DATABASE ->
                 !databases.isEmpty() && !begun.containsKey(kind);
+            case HALT, SKIP, REOPEN, LOST_TRANSACTION, REPLACE_STATE ->
+                !begun.containsKey(kind)
+                    || world.allMachines().stream()
+                        .noneMatch(
+                            host -> host.hosted().effects.contains(Effect.valueOf(kind.name())));
             default -> !begun.containsKey(kind);
           };
       if (isMissing) {

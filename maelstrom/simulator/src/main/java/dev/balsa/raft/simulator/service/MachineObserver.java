@@ -16,19 +16,27 @@ public abstract class MachineObserver<R> {
   final Scheduler scheduler;
   final Trace trace;
   protected final DatabaseFiles files;
+  public final long group;
 
   protected MachineObserver(
-      MachineOwner owner, Scheduler scheduler, Trace trace, DatabaseFiles files) {
+      MachineOwner owner, long group, Scheduler scheduler, Trace trace, DatabaseFiles files) {
     this.owner = owner;
+    this.group = group;
     this.scheduler = scheduler;
     this.trace = trace;
     this.files = files;
   }
 
   protected final ObservedStateMachine<R> wrap(StateMachine<R> machine) {
-    return machine instanceof DurableStateMachine<R> durable
-        ? new ObservedDurableMachine<>(durable, this)
-        : new ObservedStateMachine<>(machine, this);
+    ObservedStateMachine<R> observed =
+        machine instanceof DurableStateMachine<R> durable
+            ? new ObservedDurableMachine<>(durable, this)
+            : new ObservedStateMachine<>(machine, this);
+    if (machine instanceof ApplyHook hook) {
+      hook.afterEachCommand(observed::afterCommand);
+    }
+    owner.hosted().byGroup.put(group, observed);
+    return observed;
   }
 
   /** The index of the last command at or below this one that any replica has applied, or 0. */
@@ -51,8 +59,8 @@ public abstract class MachineObserver<R> {
   /** The machine has returned from a batch, or from a part of one. */
   protected abstract void afterBatch();
 
-  /** The whole state was replaced, and has been compared. */
-  protected void afterReplacement() {}
+  /** The whole state was replaced, and has been compared. Only an undo may take it back. */
+  protected void afterReplacement(boolean isUndo) {}
 
   protected void beforeClose() {}
 

@@ -11,8 +11,8 @@ public interface MachineOwner {
 
   boolean isRunning();
 
-  /** The faults that its state machines are to meet. */
-  PlannedFaults planned();
+  /** Its state machines, and the faults that they are to meet. */
+  HostedMachines hosted();
 
   /** Runs the action after a delay, unless the host crashes first. */
   void later(long delayNanos, Runnable action);

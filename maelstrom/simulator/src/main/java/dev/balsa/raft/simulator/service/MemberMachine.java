@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -24,7 +25,7 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   private @Nullable Path directory;
 
   MemberMachine(Machines<R> shared, MachineOwner owner, SeededRandom chance) {
-    super(owner, shared.scheduler, shared.trace, new DatabaseFiles(chance));
+    super(owner, Observed.GROUP, shared.scheduler, shared.trace, new DatabaseFiles(chance));
     this.shared = shared;
   }
 
@@ -133,7 +134,10 @@ public final class MemberMachine<R> extends MachineObserver<R> {
   }
 
   @Override
-  protected void afterReplacement() {
+  protected void afterReplacement(boolean isUndo) {
+    if (isUndo) {
+      shared.checkers.machines().onUndo(owner.observed());
+    }
     shared.checkers.onRestored(owner.observed(), machine().lastApplied());
     afterBatch();
   }

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.service.DatabaseFiles.Step;
+import dev.balsa.raft.simulator.service.HostedMachines.Effect;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +37,11 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   private final List<ObservedCheckpoint> unreleased = new ArrayList<>();
   private boolean isClosedByHost;
 
+  /** How many earlier batches the open transaction has. */
+  private long openBatches;
+
+  private boolean hasStorageFailed;
+
   ObservedDurableMachine(DurableStateMachine<R> machine, MachineObserver<R> observer) {
     super(machine, observer);
     this.machine = machine;
@@ -49,7 +59,12 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     }
     files.onOpening(context.directory());
     long promised = observer.onOpened(context.directory(), index);
-    String how = "opened its database at index " + index + " after " + files.lastCrash();
+    onOpened(index, promised, files.lastCrash());
+    return index;
+  }
+
+  private void onOpened(long index, long promised, String cause) {
+    String how = "opened its database at index " + index + " after " + cause;
     note("open", how);
     if (index < promised) {
       observer.violated(
@@ -60,12 +75,74 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
         observer.lastCommandUpTo(index),
         how,
         "opening the database: the stored index does not fit the state, or a part is not stored");
+  }
+
+  @Override
+  public long reopenAfterFailure() throws IOException {
+    requireStorage();
+    long index;
+    try {
+      index = machine.reopenAfterFailure();
+    } catch (IOException e) {
+      // The default refuses, and the replica then needs a restart.
+      if (String.valueOf(e.getMessage()).contains("cannot reopen its database")) {
+        failedIndex = Long.MAX_VALUE;
+      } else {
+        observer.onThrown("reopenAfterFailure", e);
+      }
+      throw e;
+    }
+    if (hasStorageFailed) {
+      hosted.effects.add(Effect.REOPEN);
+    }
+    isDirty = true; // it may have dropped a transaction
+    onOpened(index, files.promised(), "a failure, without a restart");
     return index;
+  }
+
+  private void requireStorage() throws TransientStorageException {
+    if (hosted.isStorageFailing) {
+      hasStorageFailed = true;
+      throw storageFailure();
+    }
+  }
+
+  private TransientStorageException storageFailure() {
+    wasInterrupted = true;
+    note("db fails", "after index " + lastApplied());
+    return new TransientStorageException("the database's disk is full (injected)", null);
+  }
+
+  @Override
+  void maybeFailStorage() {
+    try {
+      if (hosted.losesTransactionAfter > 0 && openBatches >= hosted.losesTransactionAfter) {
+        hosted.losesTransactionAfter = 0;
+        hosted.effects.add(Effect.LOST_TRANSACTION);
+        throw storageFailure();
+      }
+      requireStorage();
+    } catch (TransientStorageException e) {
+      isDirty = true;
+      throw new UncheckedIOException(e);
+    }
   }
 
   @Override
   public void apply(Batch<R> batch) {
     FileImage before = begin(Step.APPLY);
+    if (hosted.isStorageFailing) {
+      compare(); // the reopened database must arrive at this state
+    }
+    long openBytes =
+        machineControl()
+            .flatMap(MachineControl::transactions)
+            .map(MachineControl.Transactions::uncommittedBytes)
+            .orElse(0L);
+    openBatches = openBytes > 0 ? openBatches + 1 : 0;
+    if (!(machine instanceof TypedMachine)) {
+      maybeFailStorage();
+    }
     super.apply(batch);
     end(Step.APPLY, before);
     observer.onCaughtUp();
@@ -84,8 +161,10 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   @Override
   public CompletionStage<Long> flush() {
     FileImage before = begin(Step.FLUSH);
+    requireClean("flush");
     long index;
     try {
+      requireStorage();
       index =
           call(
               "flush",
@@ -113,6 +192,8 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
   @Override
   public Checkpoint checkpoint(Path directory) throws IOException {
     FileImage before = begin(Step.CHECKPOINT);
+    requireClean("checkpoint");
+    requireStorage();
     note("checkpoint", "index " + lastApplied());
     ObservedCheckpoint checkpoint =
         new ObservedCheckpoint(
@@ -182,7 +263,7 @@ final class ObservedDurableMachine<R> extends ObservedStateMachine<R>
     if (files.isDead() || !observer.owner.isRunning()) {
       throw new IllegalStateException("the simulated process is dead");
     }
-    files.crashIn(planned.fatalStep);
+    files.crashIn(hosted.fatalStep);
     return files.isFatal(step) ? files.beginFatal(machine) : null;
   }
 

@@ -2,6 +2,12 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.service.HostedMachines.Effect;
+import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -12,6 +18,7 @@ import java.io.OutputStream;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
@@ -20,8 +27,9 @@ import java.util.function.LongPredicate;
  */
 public class ObservedStateMachine<R> implements StateMachine<R> {
   final MachineObserver<R> observer;
-  final PlannedFaults planned;
+  final HostedMachines hosted;
   private final StateMachine<R> delegate;
+  private final FailingCommands failing;
 
   /** The results that callers on this member wait for, by index. */
   private final TreeMap<Long, R> awaited = new TreeMap<>();
@@ -32,13 +40,27 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   /** What to blame if the state differs; empty once a command has been applied to it. */
   private String suspect = "";
 
-  private boolean hasFailed;
+  /** The index at which an injected failure halts the replica, or fails it. */
+  long failedIndex;
+
+  boolean wasInterrupted;
+
+  /** Whether the state has a part of a batch that has failed. */
+  boolean isDirty;
+
+  /** Whether the host has confirmed that it replaces this state. */
+  private boolean isDiscarded;
+
+  /** The part of a batch that is being applied. */
+  private Part part;
+
   private boolean isClosed;
 
   ObservedStateMachine(StateMachine<R> delegate, MachineObserver<R> observer) {
     this.delegate = delegate;
     this.observer = observer;
-    this.planned = observer.owner.planned();
+    this.hosted = observer.owner.hosted();
+    this.failing = hosted.failingCommands.apply(observer.group);
     this.origin = new Origin("started with an empty state", observer.scheduler.now());
   }
 
@@ -56,9 +78,18 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     return observer;
   }
 
-  /** Whether it has thrown an injected failure. */
+  /** Whether it has not got past an injected failure. */
   public boolean hasFailed() {
-    return hasFailed;
+    return failedIndex > lastApplied;
+  }
+
+  /** The operator calls {@code replaceState}. Returns what to run if that succeeds. */
+  public Runnable onReplaceAsked() {
+    Origin before = origin;
+    return () -> {
+      hosted.effects.add(Effect.REPLACE_STATE);
+      isDiscarded = origin.equals(before);
+    };
   }
 
   public boolean isClosed() {
@@ -110,8 +141,47 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     lastApplied = lastCommand;
     origin = new Origin(how, observer.scheduler.now());
     suspect = newSuspect;
+    boolean isUndo = isDirty || isDiscarded;
+    isDirty = false;
+    isDiscarded = false;
     compare();
-    observer.afterReplacement();
+    observer.afterReplacement(isUndo);
+  }
+
+  /** A half-applied command must not be built on, stored or sent. */
+  final void requireClean(String call) {
+    if (isDirty) {
+      observer.violated(
+          Property.STATE_MACHINE_SAFETY, "calls " + call + " before it has undone a failed batch");
+    }
+  }
+
+  /** Throws if the storage is to fail in the middle of a batch. */
+  void maybeFailStorage() {}
+
+  /** The machine has run a client's command, and changed its state. */
+  final void afterCommand() {
+    long index = part.whole.index(part.current);
+    if (failing.failsAt(this, index, part.whole.commandNoCopy(part.current))) {
+      failedIndex = index;
+      wasInterrupted = true;
+      isDirty = true;
+      observer.trace.note("throws", observer.owner.observed().id(), "at index " + index);
+      throw new IllegalStateException("an injected failure of the command at index " + index);
+    }
+  }
+
+  /** Timers are left out: after a skip they pause for an hour, which no model predicts. */
+  private static boolean hasRunCommand(Object result) {
+    try {
+      if (result instanceof Applied<?> applied && !applied.isDuplicate()) {
+        var unused = applied.value();
+        return true;
+      }
+      return false;
+    } catch (RejectedException | IllegalStateException noCommand) {
+      return false;
+    }
   }
 
   void beforeClose() {}
@@ -143,10 +213,14 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
 
   @Override
   public void apply(Batch<R> batch) {
-    if (planned.failsNextBatch) {
-      planned.failsNextBatch = false;
-      hasFailed = true;
+    if (hosted.failsNextBatch) {
+      hosted.failsNextBatch = false;
+      failedIndex = batch.index(0);
       throw new IllegalStateException("the state machine's own storage fails");
+    }
+    requireClean("apply");
+    if (isDiscarded) {
+      observer.violated(Property.OUTCOMES, "applies to a state that replaceState has discarded");
     }
     int begin = 0;
     while (begin < batch.size()) {
@@ -170,9 +244,22 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
       }
     }
     suspect = "";
-    delegate.apply(new Part(batch, begin, end, beginPart()));
+    part = new Part(batch, begin, end, beginPart());
+    try {
+      delegate.apply(part);
+    } catch (RuntimeException e) {
+      // An automatic skip would hide the user's bug.
+      if (!isDirty
+          && machineControl()
+              .flatMap(MachineControl::skipper)
+              .filter(EntrySkipper::hasCommandThrown)
+              .isPresent()) {
+        observer.onThrown("apply", e);
+      }
+      throw e;
+    }
     for (int i = begin; i < end; i++) {
-      observer.onApplied(batch.index(i), batch.command(i));
+      observer.onApplied(batch.index(i), failing.logged(batch.index(i), batch.command(i)));
     }
     lastApplied = batch.index(end - 1);
     observer.afterBatch();
@@ -181,6 +268,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   /** Adds the index, which {@link #restore} is not given. */
   @Override
   public Snapshot snapshot() {
+    requireClean("snapshot");
     // Each restore of the snapshot must arrive at this state.
     compare();
     long index = lastApplied;
@@ -218,6 +306,9 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     private final int end;
     private final Runnable crashPoint;
 
+    /** The position in the whole batch of the command that the machine has read last. */
+    private int current;
+
     Part(Batch<R> whole, int begin, int end, Runnable crashPoint) {
       this.whole = whole;
       this.begin = begin;
@@ -245,7 +336,8 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     @Override
     public byte[] command(int position) {
       crashPoint.run();
-      return whole.command(begin + position);
+      current = begin + position;
+      return whole.command(current);
     }
 
     @Override
@@ -256,8 +348,21 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     @Override
     public void result(int position, R result) {
       long previous = lastApplied;
-      lastApplied = index(position);
-      observer.onResult(previous, whole.commandNoCopy(begin + position), result);
+      long index = index(position);
+      byte[] entry = whole.commandNoCopy(begin + position);
+      if (delegate instanceof TypedMachine) {
+        if (!(delegate instanceof ApplyHook) && hasRunCommand(result)) {
+          afterCommand();
+        }
+        maybeFailStorage();
+        Consumer<String> violated = what -> observer.violated(Property.STATE_MACHINE_SAFETY, what);
+        if (failing.onApplied(previous, index, entry, violated)) {
+          wasInterrupted = true;
+          hosted.effects.add(Effect.SKIP);
+        }
+      }
+      lastApplied = index;
+      observer.onResult(previous, entry, result);
       awaited.replace(lastApplied, result);
       whole.result(begin + position, result);
     }

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
@@ -14,10 +15,12 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.CrashMode;
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -38,12 +42,16 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class Backups {
+  private static final List<Operation> FAILING_OPERATIONS =
+      List.of(Operation.READ, Operation.WRITE, Operation.FORCE);
+
   /** If so, the hosts that are stopped were never in the cluster. */
   boolean hasFoundedCluster;
 
   private final Deployment<?> world;
   private final DrillOperator operator;
   private final SeededRandom random;
+  private final SeededRandom errors;
 
   /** By group: the index of its part. */
   private final Map<Long, Long> indexes = new TreeMap<>();
@@ -54,6 +62,7 @@ final class Backups {
     this.world = world;
     this.operator = operator;
     this.random = random;
+    this.errors = world.chance().fork("backup errors");
   }
 
   boolean exists() {
@@ -96,13 +105,49 @@ final class Backups {
 
   private void add(BackupWriter writer, long group) throws IOException {
     List<byte[]> parts = new ArrayList<>();
-    operator.insist(
-        ShardEvent.BACKUP,
-        group,
-        shards -> shards.capture(group).thenAccept(image -> parts.add(bytesOf(image))));
+    AdminClient.Action capture =
+        shards -> shards.capture(group).thenAccept(image -> parts.add(bytesOf(image)));
+    // A part that is returned in spite of the error is used, and must be whole.
+    if (group != Shards.CATALOG_GROUP && errors.oneIn(2)) {
+      List<Member> replicas = world.placements.of(group).members();
+      Server<?> host = world.member(Deployment.pick(replicas, errors).id());
+      callWithDiskError(ShardEvent.BACKUP_DISK_ERROR, host, capture);
+    }
+    operator.insist(ShardEvent.BACKUP, group, capture);
     if (!parts.isEmpty()) {
       writer.add(new ByteArrayInputStream(parts.get(0)));
     }
+  }
+
+  /** One call, during which an operation of the host's log fails, or its databases do. */
+  private void callWithDiskError(ShardEvent event, Server<?> host, AdminClient.Action action) {
+    boolean[] hasEnded = {false};
+    world.admin.once(
+        () -> host,
+        event.toString(),
+        shards -> {
+          if (world.has(Feature.DATABASES) && errors.oneIn(2)) {
+            host.hosted().isStorageFailing = true;
+          } else {
+            host.disk().failAt(Deployment.pick(FAILING_OPERATIONS, errors));
+          }
+          return action.on(shards).exceptionally(Backups::rethrowAsUnknown);
+        },
+        failure -> {
+          failure.ifPresent(any -> world.count(event, host.id()));
+          hasEnded[0] = true;
+        });
+    operator.briefly(() -> operator.await(() -> hasEnded[0]));
+    host.hosted().isStorageFailing = false;
+    host.disk().heal();
+  }
+
+  /** These calls fail with what the disk has thrown, which no other call may. */
+  private static <T> T rethrowAsUnknown(Throwable failure) {
+    Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
+    throw cause instanceof IOException
+        ? new OutcomeUnknownException(cause.toString())
+        : new CompletionException(cause);
   }
 
   private static byte[] bytesOf(GroupImage image) {
@@ -116,7 +161,7 @@ final class Backups {
   }
 
   /** One attempt, unless an earlier one has succeeded. */
-  void restoreShard(long shard) {
+  void restoreShard(long shard, boolean mayFail) {
     Backup from = Objects.requireNonNull(backup);
     operator
         .info(shard)
@@ -125,8 +170,10 @@ final class Backups {
             info -> {
               setBack(shard);
               Server<?> host = world.member(Deployment.pick(info.replicas(), random));
-              if (operator.callOn(
-                      host, "restore " + shard, shards -> shards.restore(shard, from, Set.of()))
+              AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of());
+              if (mayFail && errors.oneIn(2)) {
+                callWithDiskError(ShardEvent.RESTORE_DISK_ERROR, host, restore);
+              } else if (operator.callOn(host, "restore " + shard, restore)
                   == DrillOperator.Outcome.DONE) {
                 world.count(ShardEvent.RESTORE, host.id());
               }
@@ -149,8 +196,11 @@ final class Backups {
     for (Server<?> host : founders) {
       Volume log = Volume.empty(host.id());
       DatabaseVolume databases = world.newDatabaseVolume();
-      for (int kills = random.below(3); kills >= 0; kills--) {
-        restoreHost(log, databases, kills == 0 ? Long.MAX_VALUE : random.logUniform(1, 200));
+      // A restore that returns in spite of an error is not repeated, and must be whole.
+      boolean isRestored = false;
+      for (int left = random.below(3); left >= 0 && !isRestored; left--) {
+        isRestored =
+            restoreHost(log, databases, left == 0 ? Long.MAX_VALUE : random.logUniform(1, 200));
       }
       host.mount(log, databases);
       world.count(ShardEvent.RESTORE, host.id());
@@ -162,14 +212,18 @@ final class Backups {
     operator.beginFaults().run();
   }
 
-  /** The process is killed after so many file operations of the log. */
-  private void restoreHost(Volume log, DatabaseVolume databases, long operations) {
+  /** After so many file operations of the log the process is killed, or only the next one fails. */
+  private boolean restoreHost(Volume log, DatabaseVolume databases, long operations) {
     long first = log.files().operations();
+    boolean isKilled = errors.oneIn(2);
     log.files()
         .observe(
             (operation, path, count) -> {
-              if (count - first > operations) {
+              if (count - first > operations && isKilled) {
                 throw new IOException("the restore is killed");
+              } else if (count - first - 1 == operations) {
+                world.count(ShardEvent.RESTORE_DISK_ERROR, log.member());
+                throw new IOException("Input/output error at " + operation + " " + path);
               }
             });
     WalConfig config =
@@ -182,8 +236,10 @@ final class Backups {
             .storage(Wal.in(config, random))
             .machineDirectory(databases.path)
             .bootstrap(world.founders, Volume.CLUSTER);
+    boolean isRestored = false;
     try {
       Shards.restore(host, Objects.requireNonNull(backup));
+      isRestored = !isKilled;
     } catch (IOException e) {
       operator.require(
           Property.RECOVERABILITY,
@@ -192,5 +248,6 @@ final class Backups {
     }
     log.files().observe(null);
     log.files().crash(random.oneIn(2) ? CrashMode.LOSE_ALL : CrashMode.KEEP_PREFIX, random);
+    return isRestored;
   }
 }

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.time.Digests;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Compares the hosts with the catalog after the faults have ended. */
 @NullMarked
@@ -37,6 +44,8 @@ final class Convergence {
             }
           });
     }
+    Map<Long, Long> catalogDigests = new TreeMap<>();
+    world.members().forEach(server -> readCatalogDigest(server.program(), catalogDigests));
     world.passMillis(200);
     List<Long> listed = catalog.stream().map(ShardInfo::id).toList();
     if (!listed.containsAll(created)
@@ -44,6 +53,10 @@ final class Convergence {
       return List.of("the catalog lists the shards " + listed + " instead of " + created);
     }
     List<String> problems = new ArrayList<>();
+    if (catalogDigests.size() < world.members().size()
+        || Set.copyOf(catalogDigests.values()).size() > 1) {
+      problems.add("not all hosts have the same catalog; digests by host: " + catalogDigests);
+    }
     for (ShardInfo shard : catalog) {
       for (Membership members : configurations(shard)) {
         if (shard.phase() != ShardInfo.Phase.READY
@@ -79,6 +92,26 @@ final class Convergence {
                     .findFirst()
                     .orElse(Membership.NONE))
         .toList();
+  }
+
+  /** The library's own state check covers only the catalog's sessions. */
+  private static void readCatalogDigest(
+      @Nullable ShardProgram<?, ?, ?> process, Map<Long, Long> digests) {
+    if (process != null) {
+      process.<GroupImage>call(
+          () -> process.shards().capture(Shards.CATALOG_GROUP),
+          (image, failure) -> {
+            if (failure == null) {
+              try (image) {
+                image.copyTo(
+                    (name, size, data) ->
+                        digests.put(process.id(), Digests.of(data.readAllBytes())));
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+            }
+          });
+    }
   }
 
   private void checkHost(

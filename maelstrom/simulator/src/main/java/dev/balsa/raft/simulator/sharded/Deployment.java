@@ -159,6 +159,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
         && !server.disk().isDoubtful()
         && !server.isOutdated
         && server.databases.behind.isEmpty()
+        && !server.hosted().isReplacing
         && server.host().repairs().isEmpty()
         && server.host().storedGroups().stream()
             .allMatch(group -> !placements.of(group).members().isEmpty());

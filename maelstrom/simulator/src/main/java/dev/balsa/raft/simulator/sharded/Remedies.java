@@ -178,7 +178,7 @@ final class Remedies {
   private void restore(long shard) {
     for (int round = 1; round <= ROUNDS; round++) {
       Runnable calm = round < ROUNDS ? operator.beginFaults() : () -> {};
-      backups.restoreShard(shard);
+      backups.restoreShard(shard, round < ROUNDS);
       calm.run();
     }
     operator.require(

@@ -30,6 +30,7 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
   ShardObserver(ShardProgram<?, R, M> process, long shard, M machine) {
     super(
         process.server,
+        shard,
         process.world.scheduler(),
         process.world.trace(),
         new DatabaseFiles(process.server.chance()));

@@ -188,8 +188,10 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
 
   @Override
   public void onGroupFailed(long group, Throwable cause) {
-    ShardObserver<R, M> replica = machines.get(group);
-    if (replica != null && replica.observed.hasFailed()) {
+    if (process().onHalt(group)) {
+      return;
+    }
+    if (server.hosted().hasFailed(group)) {
       server.exit(); // the remedy for an injected failure
     } else if (server.databases.behind.contains(group)) {
       // Shards does not restart a replica that has failed after its start.

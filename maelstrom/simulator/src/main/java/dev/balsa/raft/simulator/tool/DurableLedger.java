@@ -22,6 +22,7 @@ public class DurableLedger extends StoredMachine<byte[]> implements SessionServi
     long count = entryOf(pending.getOrDefault(key, store().get(key))).count() + 1;
     pending.put(
         key, ByteBuffer.allocate(Long.BYTES + command.length).putLong(count).put(command).array());
+    afterCommand.run();
     return count;
   }
 
@@ -39,6 +40,8 @@ public class DurableLedger extends StoredMachine<byte[]> implements SessionServi
 
   @Override
   public String describe() {
+    // The session rows reach the store only with a commit.
+    commitPending();
     StringBuilder text = new StringBuilder();
     store().rows(CLIENT).forEach((key, row) -> text.append(key + ": " + entryOf(row) + "\n"));
     store()

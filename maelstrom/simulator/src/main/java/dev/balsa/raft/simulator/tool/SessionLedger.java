@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.service.ApplyHook;
 import java.nio.ByteBuffer;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
@@ -11,13 +12,19 @@ import org.jspecify.annotations.Nullable;
 /** The built-in ledger as a typed state machine in memory, with sessions. */
 @NullMarked
 public class SessionLedger extends TypedStateMachine<byte[], Long, byte[]>
-    implements SessionService.TypedLedger {
+    implements SessionService.TypedLedger, ApplyHook {
   private static final int ROW_BYTES = 3 * Long.BYTES;
 
   private final TreeMap<Long, Ledger.Entry> entries = new TreeMap<>();
+  private Runnable afterCommand = () -> {};
 
   public SessionLedger() {
     super(Codec.BYTES, Codec.LONG, Codec.BYTES);
+  }
+
+  @Override
+  public void afterEachCommand(Runnable hook) {
+    afterCommand = hook;
   }
 
   @Override
@@ -26,6 +33,7 @@ public class SessionLedger extends TypedStateMachine<byte[], Long, byte[]>
     long client = put.getLong();
     long count = entry(client).count() + 1;
     entries.put(client, new Ledger.Entry(put.getLong(), count));
+    afterCommand.run();
     return count;
   }
 

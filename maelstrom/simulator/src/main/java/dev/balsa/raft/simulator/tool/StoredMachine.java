@@ -2,7 +2,9 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedDurableStateMachine;
+import dev.balsa.raft.simulator.service.ApplyHook;
 import dev.balsa.raft.spi.MachineContext;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A typed state machine on a {@link FileStore}. */
 @NullMarked
-abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> {
+abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> implements ApplyHook {
   static final String SESSION = "session/";
   static final HexFormat HEX = HexFormat.of();
   private static final String INDEX = "index";
@@ -26,6 +28,7 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> {
   /** The rows that the current batch has written. */
   final TreeMap<String, byte[]> pending = new TreeMap<>();
 
+  Runnable afterCommand = () -> {};
   private @Nullable FileStore store;
 
   StoredMachine(Codec<C> commands) {
@@ -34,6 +37,31 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> {
 
   final FileStore store() {
     return Objects.requireNonNull(store, "the database is not open");
+  }
+
+  @Override
+  public void afterEachCommand(Runnable hook) {
+    afterCommand = hook;
+  }
+
+  /** The timed machines keep a transaction open across batches, and the others commit each. */
+  @Override
+  protected long openTransactionBytes() {
+    return this instanceof Timed ? pending.size() : super.openTransactionBytes();
+  }
+
+  final void commitPending() {
+    try {
+      commitOpenTransaction();
+    } catch (Exception e) {
+      throw new IllegalStateException("cannot commit", e);
+    }
+  }
+
+  @Override
+  protected long reopenDatabaseAfterFailure() {
+    pending.clear();
+    return storedIndex();
   }
 
   @Override
@@ -77,6 +105,7 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> {
 
   @Override
   public CompletionStage<Long> flush() {
+    commitPending();
     try {
       store().flush();
       return CompletableFuture.completedFuture(storedIndex());
@@ -87,11 +116,13 @@ abstract class StoredMachine<C> extends TypedDurableStateMachine<C, Long> {
 
   @Override
   public Checkpoint checkpoint(Path directory) throws IOException {
+    commitPending();
     return store().checkpoint(directory);
   }
 
   @Override
   protected void installDatabase(Path directory, long index) throws IOException {
+    pending.clear();
     store = store().install(directory);
     commit(index);
   }

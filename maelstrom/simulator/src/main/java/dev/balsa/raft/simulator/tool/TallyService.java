@@ -9,6 +9,7 @@ import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.ShardedService;
+import dev.balsa.raft.simulator.service.ApplyHook;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Function;
@@ -35,10 +36,11 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     void set(Tally next);
 
-    default long run(long command) {
+    default long run(long command, Runnable afterCommand) {
       Instant now = this instanceof Timed timed ? timed.now() : Instant.EPOCH;
       Model.Step<Tally, Long> step = tally().run(command, now);
       set(step.state());
+      afterCommand.run();
       return step.output();
     }
   }
@@ -55,10 +57,12 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     }
   }
 
-  private static class InMemory extends TypedStateMachine<Long, Long, byte[]> implements Holder {
+  private static class InMemory extends TypedStateMachine<Long, Long, byte[]>
+      implements Holder, ApplyHook {
 
     private final int supportedVersion;
     private Tally tally = Tally.EMPTY;
+    private Runnable afterCommand = () -> {};
 
     InMemory(int supportedVersion) {
       super(Codec.LONG, Codec.LONG, Codec.BYTES);
@@ -82,7 +86,12 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     @Override
     protected Long apply(Long command, long index) {
-      return run(command);
+      return run(command, afterCommand);
+    }
+
+    @Override
+    public void afterEachCommand(Runnable hook) {
+      afterCommand = hook;
     }
 
     @Override
@@ -123,7 +132,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     @Override
     protected Long apply(Long command, long index) {
-      return run(command);
+      return run(command, afterCommand);
     }
   }
 

@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.sharded.Drill;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,15 @@ class DrillsTest {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
     }
+  }
+
+  @Test
+  void backupAndRestoreMeetDiskErrors() {
+    List<String> missing = new ArrayList<>(List.of("backup-disk-error", "restore-disk-error"));
+    for (long seed = 1; seed <= 10 && !missing.isEmpty(); seed++) {
+      missing.removeAll(run(FaultKind.CLUSTER_FROM_BACKUP, seed).marks());
+    }
+    assertThat(missing).isEmpty();
   }
 
   @Test

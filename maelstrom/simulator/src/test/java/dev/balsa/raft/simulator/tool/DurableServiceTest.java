@@ -156,6 +156,7 @@ class DurableServiceTest {
                         }
                       }
                     }))
+        .hasMessageContaining("right after installing a checkpoint")
         .hasMessageContaining("installed a checkpoint of index")
         .hasMessageContaining(": session/");
   }
