@@ -152,7 +152,7 @@ class SqlReplayTest {
 
     await(node.skipEntry(node.haltedEntry().orElseThrow().index(), Set.of()));
 
-    assertThat(failureOf(node.terminated())).hasMessageContaining("other writes than its first");
+    assertThat(node.haltedEntry().orElseThrow().failure()).contains("other writes than its first");
     stop();
     start(isH2);
     assertThat(await(node.read(machine::ids))).containsExactly(1L);

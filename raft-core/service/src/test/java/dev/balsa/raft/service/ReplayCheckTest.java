@@ -113,12 +113,28 @@ class ReplayCheckTest {
 
     skip();
 
+    group.run(Duration.ofSeconds(2));
     for (long id : Group.IDS) {
-      assertThat(group.failureOf(node(id).terminated())).hasMessageContaining(DIFFERS);
+      assertThat(node(id).haltedEntry().orElseThrow().failure()).contains(DIFFERS);
       assertThat(group.machines.get(id).total()).isZero();
     }
     group.restartAll();
     group.assertTotal(2);
+  }
+
+  @Test
+  void replicaThatNeededNoReplayServesWithTheVotesOfTheOthers() {
+    startCached(true);
+    long id = group.follower();
+    propose(1);
+    group.await(node(id).takeSnapshot());
+    propose(-1);
+
+    skip();
+
+    group.runUntil(() -> node(id).readyTerm() > 0);
+    assertThat(group.await(group.clientOf(id).propose(1L)).value()).isEqualTo(2);
+    assertThat(node(id % 3 + 1).state()).isEqualTo(NodeState.FAILED);
   }
 
   @ParameterizedTest

@@ -50,13 +50,15 @@ record ApplyFailure(Entry entry, String command, String what, Throwable cause, b
         true);
   }
 
-  Suspension.Halt toHalt(long group, boolean isPromised, boolean isAutomatic, boolean isHidden) {
+  Suspension.Halt toHalt(
+      long group, boolean isPromised, boolean isAutomatic, boolean isHidden, boolean isSkipped) {
     return new Suspension.Halt(
         new HaltedEntry(entry.index(), entry.term(), command, causes(), isPromised),
         new IllegalStateException(
             "group " + group + ": " + what + ": " + cause.getMessage(), cause),
         isAutomatic,
-        isHidden);
+        isHidden,
+        isSkipped);
   }
 
   /** Leaves out the causes that a wrapper's message repeats. */

@@ -97,6 +97,9 @@ final class Recovery<R> {
   /** Why this state machine object must apply nothing more; null unless a replay has differed. */
   private @Nullable Throwable difference;
 
+  /** Whether that alone keeps the replica halted. */
+  private boolean awaitsRestart;
+
   Recovery(
       GroupApplier<R> applier,
       GroupHealth health,
@@ -521,8 +524,21 @@ final class Recovery<R> {
     decide(id);
     if (failure != null && id.index() <= failure.entry().index() && mayUseMachine()) {
       policy.onSkipped(id.index(), failure.cause());
-      continueAfterDecision();
+      if (difference == null) {
+        continueAfterDecision();
+      } else {
+        awaitRestart(failure, difference);
+      }
     }
+  }
+
+  /** Stays halted instead of failing, because the replicas that go on may need this one's vote. */
+  private void awaitRestart(ApplyFailure skipped, Throwable cause) {
+    String what = "the entry is skipped, but this replica applies nothing until it is restarted";
+    LOG.error("group {}: {}", health.id(), what, LogText.escape(cause));
+    failure = new ApplyFailure(skipped.entry(), skipped.command(), what, cause, true);
+    awaitsRestart = true;
+    publish();
   }
 
   private void continueAfterDecision() {
@@ -591,7 +607,8 @@ final class Recovery<R> {
         health.id(),
         ledger.isPromised(current.entry()),
         isAutomatic && phase == Phase.HALTED,
-        isAutomatic && isSkipExpected);
+        isAutomatic && isSkipExpected,
+        awaitsRestart);
   }
 
   /** Whether the halted entry is final: the replica is not still looking for it. */

@@ -22,8 +22,14 @@ public final class Suspension {
    * @param isAutomatic whether the replica has settled at an entry that may be skipped
    *     automatically
    * @param isHidden whether that skip is expected, so that clients see only a passing refusal
+   * @param isSkipped whether the group has skipped the entry, and this replica needs a restart
    */
-  public record Halt(HaltedEntry entry, Throwable reason, boolean isAutomatic, boolean isHidden) {}
+  public record Halt(
+      HaltedEntry entry,
+      Throwable reason,
+      boolean isAutomatic,
+      boolean isHidden,
+      boolean isSkipped) {}
 
   private record State(@Nullable Halt halt, boolean isIntact) {}
 

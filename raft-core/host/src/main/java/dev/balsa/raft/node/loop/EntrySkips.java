@@ -318,7 +318,12 @@ public final class EntrySkips implements GroupPart {
 
   /** Whether a member that leads gains nothing by a transfer, because all are halted. */
   boolean isHaltedWithPeers() {
-    return halted != null && !isPassedByPeer;
+    return halted != null && !isPassedByPeer && !awaitsRestart();
+  }
+
+  private boolean awaitsRestart() {
+    Suspension.Halt halt = suspension.halt();
+    return halt != null && halt.isSkipped();
   }
 
   private void closePoll() {
@@ -400,7 +405,7 @@ public final class EntrySkips implements GroupPart {
     current.advance(status, group.ticks());
     String problem = current.problem();
     boolean isPast = !current.entry.equals(halted) && (halted != null || !suspension.isSuspended());
-    if (current.isDecided && (isPast || problem != null)) {
+    if (current.isDecided && (isPast || awaitsRestart() || problem != null)) {
       finish(current, null);
     } else if (problem != null) {
       finish(
