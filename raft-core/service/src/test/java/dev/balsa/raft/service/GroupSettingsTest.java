@@ -44,6 +44,27 @@ class GroupSettingsTest {
   }
 
   @Test
+  void aStrictFoundingTakesNoCommandWhileAFounderThatItHasLostLeavesItsLevelOpen() {
+    Deployment group = new Deployment();
+    IDS.forEach(id -> group.start(id, STRICT));
+    while (group.nodes.get(1L).status().hardState().commit() == 0) {
+      group.run(1);
+    }
+    IDS.forEach(group::crash);
+    group.start(1, STRICT);
+    group.start(2, STRICT);
+    group.run(30_000);
+    assertThat(group.nodes.get(group.leader()).status().membership().isLevelPending()).isTrue();
+
+    var early = group.client(group.leader()).propose("a");
+    group.run(30_000);
+    assertThat(early).isCompletedExceptionally();
+
+    group.start(3, STRICT);
+    assertThat(group.propose(group.leader(), "b")).isEqualTo("true [7]");
+  }
+
+  @Test
   void belowLevelThreeNothingIsLoggedUntilTheRaise() {
     Deployment group = new Deployment();
     group.level = 2;

@@ -56,7 +56,11 @@ public final class Shards {
             chance.between(0, world.isOpen() ? world.focus().stepNanos : HEALED_STEP_NANOS),
             this::look);
     long existing = shards.values().stream().filter(shard -> !shard.isGone()).count();
+    // A deletion before any group has its level would leave the hosts at level 1, without the
+    // preset.
+    boolean isTooEarly = world.options().strict() && world.needsAllFounders();
     if (world.isOpen()
+        && !isTooEarly
         && existing < world.focus().maxShards()
         && chance.oneIn(world.focus() == Focus.NONE ? 8 : 2)) {
       create();

@@ -101,7 +101,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     this.machines =
         new Machines<>(
             setup.machines, conversation, setup.digestEvery, checkers, scheduler(), trace());
-    trace().describeCommandsBy(conversation::describeCommand);
     checkers.configurations().begin(bootstrap.membership());
     trace().note("settings", 0, options().toString());
     for (int i = 0; i < setup.members; i++) {
@@ -248,13 +247,22 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
    */
   @Override
   public boolean canSpare(long member) {
-    if (has(Feature.ALL_FOUNDERS) && checkers.committed().highestCommit() == 0) {
+    if (needsAllFounders()) {
       return false;
     }
     if (repairs() && !oracle.isReplaceable(member(member))) {
       return false;
     }
     return !setup.mustRecover || operator.canGoOn(id -> id != member && isSound(id));
+  }
+
+  /**
+   * Whether the cluster rightly waits for every founder. The preset does until it has its level.
+   */
+  public boolean needsAllFounders() {
+    return options().strict()
+        ? checkers.configurations().committed().featureLevel() == 0
+        : has(Feature.ALL_FOUNDERS) && checkers.committed().highestCommit() == 0;
   }
 
   /** Whether this member is there, and would be if it were started again. */

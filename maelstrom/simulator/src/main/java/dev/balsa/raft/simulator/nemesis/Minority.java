@@ -40,8 +40,8 @@ final class Minority<R> {
     this.world = world;
     this.nemesis = nemesis;
     this.chance = world.chance().fork("minority");
-    if (nemesis.strikes().isEmpty()) {
-      // Who has asked for no faults gets none.
+    if (nemesis.strikes().isEmpty() || world.needsAllFounders()) {
+      // Who has asked for no faults gets none. Nor can a founding do without a founder.
       return;
     }
     for (SimulatedMember<?> any : Victims.shuffled(world, chance)) {

@@ -187,6 +187,12 @@ public final class SettingsRecorder implements GroupPart {
               && members.members().stream().allMatch(this::isUp);
       return isStarting;
     }
+    if (strict && isLevelOpen && context.levels.own() == LevelsInUse.NONE) {
+      // The preset promises that apply can reject. Without settings a rejection would halt every
+      // member, so a cluster's first group waits for its founders, as its first election did.
+      holdEndsAt = group.ticks() + (long) HOLD_TIMEOUTS * context.options.electionTicks();
+      return true;
+    }
     // An open level needs that of every founder. One that is down is worth a wait under the preset,
     // or if other groups are likely to show its level.
     boolean waitsForAbsent =
