@@ -2,6 +2,7 @@
 package dev.balsa.userservice;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
@@ -17,11 +18,13 @@ import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.ShardedService;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationFailure;
 import dev.balsa.raft.simulator.SimulationReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
 /** Both simulations compare rejections with the model. */
@@ -37,6 +40,7 @@ class RejectionsTest {
   private static final Rule ALWAYS = new Rule(Long.MAX_VALUE, "overdrawn");
   private static final Rule NEVER = new Rule(Long.MIN_VALUE, "overdrawn");
   private static final Rule WRONG_CODE = new Rule(0, "frozen");
+  private static final Rule THROWS = new Rule(0, "");
 
   private static final class Account extends TypedStateMachine<Change, Long, Long> {
     private final Rule rule;
@@ -50,6 +54,9 @@ class RejectionsTest {
     @Override
     protected Long apply(Change change, long index) {
       if (change.cents() < 0 && balance + change.cents() < rule.floor()) {
+        if (rule.equals(THROWS)) {
+          throw new IllegalArgumentException("overdrawn");
+        }
         throw RejectedException.of(rule.code(), "the balance is " + balance);
       }
       balance += change.cents();
@@ -191,6 +198,30 @@ class RejectionsTest {
   void aWrongCodeFails() {
     for (SeedResult result : both(WRONG_CODE, Kind.PREDICTS)) {
       assertThat(result.violation()).contains("rejection \"frozen\"", "rejection \"overdrawn\"");
+    }
+  }
+
+  @Test
+  void anExceptionIsReportedInAFewLinesWithItsCommandAndTheTraceHasCommandsAsText() {
+    // The files are named by their seed, which other tests must not use.
+    for (ThrowingCallable check :
+        List.<ThrowingCallable>of(
+            Simulation.of(new OneGroup(THROWS, Kind.PREDICTS))
+                    .faults(Faults.none())
+                    .firstSeed(9_100)
+                ::check,
+            sharded(THROWS, Kind.PREDICTS).firstSeed(9_200)::check)) {
+      SimulationFailure failure = catchThrowableOfType(SimulationFailure.class, check);
+
+      assertThat(failure.getMessage())
+          .containsPattern("applying Change\\[cents=-\\d] threw .*IllegalArgumentException")
+          .contains("RejectionsTest$Account.apply(")
+          .doesNotContain("at dev.balsa.raft.", "AppendEntries");
+      assertThat(failure.getMessage().lines()).hasSizeLessThan(10);
+      assertThat(Simulation.directory().resolve(failure.result().seed() + ".txt"))
+          .content()
+          .contains("at dev.balsa.raft.")
+          .containsPattern("AppendEntries.* Change\\[cents=");
     }
   }
 

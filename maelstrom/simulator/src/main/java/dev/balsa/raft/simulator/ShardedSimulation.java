@@ -12,8 +12,6 @@ import dev.balsa.raft.simulator.sharded.Release;
 import dev.balsa.raft.simulator.sharded.ShardedRun;
 import dev.balsa.raft.simulator.sharded.Specification;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -163,23 +161,7 @@ public final class ShardedSimulation<R> {
    * @throws SimulationFailure at the first seed that violates a property
    */
   public SimulationReport check() {
-    Long only = Long.getLong(Simulation.SEED_PROPERTY);
-    SimulationReport report = SimulationReport.NONE;
-    Reruns reruns = new Reruns();
-    for (int i = 0; i < (only == null ? seeds : 1); i++) {
-      SeedResult result = run(only == null ? reruns.seedAt(firstSeed + i) : only);
-      if (result.violation() != null) {
-        try {
-          throw new SimulationFailure(result, Simulation.write(result), null);
-        } catch (IOException e) {
-          throw new UncheckedIOException(
-              "cannot write the trace of seed " + result.seed() + ": " + result.violation(), e);
-        }
-      }
-      report = report.plus(result);
-      reruns.add(firstSeed + i, result.marks(), i, report.marks());
-    }
-    return report;
+    return SimulationFailure.check(firstSeed, seeds, this::run);
   }
 
   /** Runs one seed, and returns its result also if it violates a property. */

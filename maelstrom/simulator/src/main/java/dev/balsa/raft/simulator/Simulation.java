@@ -18,7 +18,6 @@ import dev.balsa.raft.simulator.service.Machines;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -198,24 +197,12 @@ public final class Simulation<R> {
    *     undecided}. If only some are, the report counts them
    */
   public SimulationReport check() {
-    Long only = Long.getLong(SEED_PROPERTY);
-    long first = only == null ? firstSeed : only;
-    long count = only == null ? seeds : 1;
-    SimulationReport report = SimulationReport.NONE;
-    Reruns reruns = new Reruns();
-    for (long place = first; place < first + count; place++) {
-      SeedResult result = run(reruns.seedAt(place));
-      if (result.violation() != null) {
-        throw failure(result);
-      }
-      report = report.plus(result);
-      reruns.add(place, result.marks(), place - first, report.marks());
-    }
+    SimulationReport report = SimulationFailure.check(firstSeed, seeds, this::run);
     // Otherwise a wrong service would pass without one history checked against its model.
-    if (report.undecided() == count) {
+    if (report.undecided() == report.seeds()) {
       throw new IllegalStateException(
           "no history was checked: the search for a linearization ran out of budget in every seed ("
-              + count
+              + report.seeds()
               + " run); override Model.key and Model.isReadOnly, or use fewer clients or a shorter duration");
     }
     return report;
@@ -294,21 +281,12 @@ public final class Simulation<R> {
     return judgement;
   }
 
-  private static SimulationFailure failure(SeedResult result) {
-    try {
-      Path file = write(result);
-      return new SimulationFailure(result, file, result.picture() == null ? null : picture(result));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Where failures are written: {@code target/simulation}. */
   public static Path directory() {
     return DIRECTORY;
   }
 
-  private static Path picture(SeedResult result) {
+  static Path picture(SeedResult result) {
     return DIRECTORY.resolve(result.seed() + ".html");
   }
 

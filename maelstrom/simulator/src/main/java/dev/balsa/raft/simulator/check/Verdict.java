@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.check;
 
+import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
@@ -20,6 +21,9 @@ public final class Verdict {
       return property + ": " + detail;
     }
   }
+
+  private static final String IN_FULL = "\n  in full: ";
+  private static final int SUMMARY_LINES = 25;
 
   private final BiConsumer<Property, String> sink;
   private Violation first;
@@ -44,11 +48,44 @@ public final class Verdict {
   /** The exception and its stack trace. If it came from user code, that comes first. */
   public static String describe(Throwable failure) {
     String origin = "";
+    String command = "";
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String frames = userFrames(cause);
-      origin = frames.isEmpty() ? origin : cause + frames + "\n  in full: ";
+      origin = frames.isEmpty() ? origin : cause + frames + IN_FULL;
+      for (Throwable note : cause.getSuppressed()) {
+        command = note instanceof Command ? "applying " + note.getMessage() + " threw " : command;
+      }
     }
-    return origin + stackTrace(failure);
+    return command + origin + stackTrace(failure);
+  }
+
+  /**
+   * The start of a violation's text, without repeated causes and with no stack frames but those of
+   * the user's code.
+   */
+  public static String summary(String violation) {
+    int userFramesEnd = Math.max(0, violation.indexOf(IN_FULL));
+    StringBuilder text = new StringBuilder(violation.substring(0, userFramesEnd));
+    for (String line : violation.substring(userFramesEnd).lines().toList()) {
+      String message = line.replaceFirst("^  (in full:|caused by) [^ ]+", "");
+      boolean isRepeated = !message.equals(line) && text.indexOf(message) >= 0;
+      if (!line.isEmpty() && !line.startsWith("    at ") && !isRepeated) {
+        text.append(text.isEmpty() ? "" : "\n").append(line);
+      }
+    }
+    List<String> lines = text.toString().lines().toList();
+    return lines.size() <= SUMMARY_LINES
+        ? text.toString()
+        : String.join("\n", lines.subList(0, SUMMARY_LINES)) + "\n...";
+  }
+
+  /** Attached to an exception of the user's code, to name the command that caused it. */
+  public static final class Command extends Exception {
+    private static final long serialVersionUID = 1;
+
+    public Command(String text) {
+      super(text, null, false, false);
+    }
   }
 
   /** Stops at the simulator's own frames, below which lie those of the test that runs it. */

@@ -21,6 +21,7 @@ import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -63,7 +64,16 @@ final class MemberRun<R> extends Program {
     this.view = process.storage().watchService(observed, world.checkers()).view();
     this.machine = member.machines().create();
     world.useFeaturesOf(machine.delegate());
+    world.trace().describeCommandsBy(Observed.GROUP, this::describe);
     this.contacts = isFounder ? null : world.contacts(member.id());
+  }
+
+  /** As the service describes it, if that differs from the default. */
+  private String describe(byte[] entry) {
+    String text = world.conversation().describeCommand(entry);
+    return text.equals(Payloads.describe(entry))
+        ? Payloads.describeEntry(machine.delegate(), entry)
+        : text;
   }
 
   @Override

@@ -38,13 +38,6 @@ final class WriteChecker {
     return (BitSet) acknowledged.clone();
   }
 
-  /** How many writes this founding has acknowledged. */
-  int acknowledgedBy(Founding founding) {
-    BitSet own = acknowledged();
-    own.and(appendedBy(founding));
-    return own.cardinality();
-  }
-
   private BitSet appendedBy(Founding founding) {
     return appended.computeIfAbsent(founding, any -> new BitSet());
   }

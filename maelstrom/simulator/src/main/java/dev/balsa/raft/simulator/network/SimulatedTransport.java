@@ -12,6 +12,7 @@ import dev.balsa.raft.message.StartNotice;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.time.Trace.InGroup;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.Transport;
@@ -173,7 +174,7 @@ public final class SimulatedTransport implements Transport {
       peer.appendGroup = group;
     }
     Frame frame = frame(group, message, to, peer);
-    world.trace().note("send", id(), frame.digest(), message);
+    world.trace().note("send", id(), frame.digest(), new InGroup(group, message));
     if (world.network().passes(message, frame)
         && !world.network().staleReplies().maybeHoldBack(message, frame)) {
       world.network().send(frame, Transport.mayOvertake(message));
@@ -227,7 +228,9 @@ public final class SimulatedTransport implements Transport {
       world.trace().note("malformed", id(), frame.digest(), e.getMessage());
       return;
     }
-    world.trace().note("receive", id(), frame.digest(), envelope.message());
+    world
+        .trace()
+        .note("receive", id(), frame.digest(), new InGroup(envelope.group(), envelope.message()));
     if (envelope.message() instanceof StartNotice notice) {
       met.merge(
           notice.route().from().incarnation(),

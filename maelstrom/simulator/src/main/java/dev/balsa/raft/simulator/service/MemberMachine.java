@@ -124,10 +124,11 @@ public final class MemberMachine<R> extends MachineObserver<R> {
     } catch (RuntimeException | AssertionError e) {
       violated(
           Property.INVARIANT,
-          "after index %s: %s\n  %s %s"
+          "after index %s: %s\n  it last applied %s\n  %s %s"
               .formatted(
                   machine().lastApplied(),
                   Verdict.describe(e),
+                  machine().lastCommand(),
                   owner.observed(),
                   machine().origin()));
     }

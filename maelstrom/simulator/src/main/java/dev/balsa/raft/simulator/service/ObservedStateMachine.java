@@ -6,7 +6,9 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.service.HostedMachines.Effect;
+import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
@@ -35,6 +37,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   private final TreeMap<Long, R> awaited = new TreeMap<>();
 
   private long lastApplied;
+  private byte[] lastRead;
   private Origin origin;
 
   /** What to blame if the state differs; empty once a command has been applied to it. */
@@ -67,6 +70,11 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   /** The index of the last command that the state contains; 0 if none. */
   public long lastApplied() {
     return lastApplied;
+  }
+
+  /** The command that the machine has taken from a batch last, for a report. */
+  public String lastCommand() {
+    return lastRead == null ? "a snapshot or database" : Payloads.describeEntry(delegate, lastRead);
   }
 
   /** The user's state machine. */
@@ -139,6 +147,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   /** The whole state was replaced by the one after this command. */
   final void onReplaced(long lastCommand, String how, String newSuspect) {
     lastApplied = lastCommand;
+    lastRead = null;
     origin = new Origin(how, observer.scheduler.now());
     suspect = newSuspect;
     boolean isUndo = isDirty || isDiscarded;
@@ -248,6 +257,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     try {
       delegate.apply(part);
     } catch (RuntimeException e) {
+      e.addSuppressed(new Verdict.Command(lastCommand()));
       // An automatic skip would hide the user's bug.
       if (!isDirty
           && machineControl()
@@ -337,7 +347,8 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     public byte[] command(int position) {
       crashPoint.run();
       current = begin + position;
-      return whole.command(current);
+      lastRead = whole.command(current);
+      return lastRead;
     }
 
     @Override

@@ -81,7 +81,13 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
       String format = process.release.version() + "/" + schema();
       checker.onState(position(), observed, format, process.release.checkedState().apply(machine));
     } catch (RuntimeException | AssertionError e) {
-      violated(Property.INVARIANT, Verdict.describe(e) + "\n  it " + observed.origin());
+      violated(
+          Property.INVARIANT,
+          Verdict.describe(e)
+              + "\n  it last applied "
+              + observed.lastCommand()
+              + "\n  it "
+              + observed.origin());
     }
   }
 

@@ -16,6 +16,7 @@ import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.trace.TraceEvent;
 import java.io.IOException;
 import java.util.Map;
@@ -80,6 +81,9 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
 
   private ObservedStateMachine<Applied<R>> newMachine(long shard) {
     ShardObserver<R, M> replica = new ShardObserver<>(this, shard, release.machines().apply(shard));
+    world
+        .trace()
+        .describeCommandsBy(shard, entry -> Payloads.describeEntry(replica.machine, entry));
     ShardObserver<R, M> previous = machines.put(shard, replica);
     if (previous != null) {
       previous.observed.closeOnce();

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.time;
 
+import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.StateMachine;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +31,14 @@ public final class Payloads {
     }
     String hex = "0x" + HexFormat.of().formatHex(bytes, 0, Math.min(bytes.length, MAX_BYTES));
     return bytes.length <= MAX_BYTES ? hex : hex + "... (" + bytes.length + " bytes)";
+  }
+
+  /** A log entry of this machine: the decoded command if it is typed, or else its bytes. */
+  public static String describeEntry(StateMachine<?> machine, byte[] entry) {
+    EntrySkipper typed = machine.machineControl().flatMap(MachineControl::skipper).orElse(null);
+    return typed == null
+        ? describe(entry)
+        : line(Objects.requireNonNullElse(typed.describe(entry), "a control entry"));
   }
 
   private static String line(String text) {

@@ -9,6 +9,8 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.spi.DataFiles;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -40,7 +42,7 @@ public final class Trace {
   private final Object[] details = new Object[KEPT];
   private Observer observer = (what, member, detail) -> {};
   private Consumer<String> reader;
-  private Function<byte[], String> commands = Payloads::describe;
+  private final Map<Long, Function<byte[], String>> commands = new TreeMap<>();
   private long count;
   private long hash;
 
@@ -80,9 +82,12 @@ public final class Trace {
     reader = newReader;
   }
 
-  /** Sets how commands are printed. */
-  public void describeCommandsBy(Function<byte[], String> describer) {
-    commands = describer;
+  /** The detail of an event that concerns a message. */
+  public record InGroup(long group, Message message) {}
+
+  /** Sets how this group's commands are printed. */
+  public void describeCommandsBy(long group, Function<byte[], String> describer) {
+    commands.put(group, describer);
   }
 
   /** Notes an event that its text describes in full. */
@@ -121,11 +126,12 @@ public final class Trace {
   /** Written only when somebody asks: most runs are never read. */
   private String line(long at, String what, long member, Object detail) {
     String who = member == 0 ? "  " : "m" + member;
-    String text = detail instanceof Message message ? describe(message) : detail.toString();
+    String text =
+        detail instanceof InGroup sent ? describe(sent.group, sent.message) : detail.toString();
     return String.format(Locale.ROOT, "%14.6f ms  %s  %-12s %s", at / 1e6, who, what, text);
   }
 
-  private String describe(Message message) {
+  private String describe(long group, Message message) {
     List<byte[]> payloads = List.of();
     if (message instanceof Propose propose) {
       payloads = propose.payloads();
@@ -137,12 +143,15 @@ public final class Trace {
               .toList();
     }
     String shown =
-        payloads.stream().limit(SHOWN_COMMANDS).map(commands).collect(Collectors.joining(", "));
+        payloads.stream()
+            .limit(SHOWN_COMMANDS)
+            .map(commands.getOrDefault(group, Payloads::describe))
+            .collect(Collectors.joining(", "));
     return "m"
         + message.from()
         + " -> m"
         + message.to()
-        + " "
+        + (group == 1 ? " " : " group " + group + " ")
         + message.toString().replaceAll("route=Route\\[[^]]*\\], |, payloads=\\[[^]]*\\]", "")
         + (payloads.isEmpty() ? "" : " " + shown)
         + (payloads.size() > SHOWN_COMMANDS ? ", ..." : "");

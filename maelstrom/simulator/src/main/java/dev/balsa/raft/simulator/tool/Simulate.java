@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
@@ -312,7 +313,7 @@ public final class Simulate implements Callable<Integer> {
   /** Says what is broken, writes down how it came about, and how to see it again. */
   private int tellViolation(SeedResult result) throws IOException {
     Path file = Simulation.write(result);
-    out().println("seed " + result.seed() + ": " + result.violation());
+    out().println("seed " + result.seed() + ": " + Verdict.summary(result.violation()));
     out().println("the last events are in " + file);
     if (minimize) {
       out().println("the shortest schedule is in " + minimize(result));

@@ -167,4 +167,16 @@ class MixedProfilesTest {
                     seed -> run("transitions", seed).marks().contains("a fault hits a transition")))
         .isTrue();
   }
+
+  @Test
+  void theClientsDoEnoughInTheDurationOfMixed() {
+    SeedResult result =
+        BuiltIn.PLAIN
+            .simulation()
+            .duration(Profile.named("mixed").duration())
+            .faults(Faults.none())
+            .run(1);
+
+    assertThat(result.acknowledged() + result.reads()).isBetween(350L, 600L);
+  }
 }
