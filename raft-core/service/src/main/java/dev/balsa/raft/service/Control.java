@@ -30,6 +30,11 @@ final class Control implements MachineControl {
   /** In milliseconds since 1970, as of the entry that is being applied. */
   long time;
 
+  /** Whether clients' reads are running, and the time that the host has given them. */
+  boolean isReading;
+
+  private long readTime;
+
   int appliedVersion = 1;
   final RecordedSettings settings;
   final ShapeGate gate;
@@ -202,6 +207,22 @@ final class Control implements MachineControl {
     publishedSessions = rows.sessions();
     publishedSessionBytes = rows.bytes();
     publishedLimits = rows.limits;
+  }
+
+  /** The time that the running call of the machine sees. */
+  long now() {
+    return isReading ? Math.max(time, readTime) : time;
+  }
+
+  @Override
+  public void runReads(long epochMillis, Runnable reads) {
+    readTime = epochMillis;
+    isReading = true;
+    try {
+      reads.run();
+    } finally {
+      isReading = false;
+    }
   }
 
   @Override

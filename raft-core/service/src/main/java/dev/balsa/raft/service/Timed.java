@@ -15,11 +15,14 @@ import org.jspecify.annotations.NullMarked;
 public interface Timed {
   /**
    * When the leader appended the command that is being applied, in whole milliseconds. It never
-   * goes back. In a query it is the time of the last entry, which may be long ago; before the first
-   * time entry it is {@link Instant#EPOCH}. Do not override it.
+   * goes back, and is {@link Instant#EPOCH} before the first time entry. Do not override it.
+   *
+   * <p>In a client's read it also includes the time since the last entry. Reads on different
+   * members can then differ by about a second, and a read can pass a deadline shortly before {@link
+   * #onTime} runs.
    */
   default Instant now() {
-    return Instant.ofEpochMilli(Control.of(this).time);
+    return Instant.ofEpochMilli(Control.of(this).now());
   }
 
   /**

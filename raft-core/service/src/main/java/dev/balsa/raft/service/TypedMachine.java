@@ -123,7 +123,15 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    * It is 0 until the group's first time entry.
    */
   protected final long replicatedTimeMillis() {
-    return control.time;
+    return control.now();
+  }
+
+  /**
+   * Whether a client's read is running. Unlike other calls outside {@code apply}, such as {@code
+   * nextDeadline}, it cannot affect the replicated state.
+   */
+  protected final boolean isClientReadInProgress() {
+    return control.isReading;
   }
 
   /**

@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -69,6 +70,7 @@ public final class GroupApplier<R> {
   private volatile boolean hasParked;
   private GroupHandle group;
   private LongConsumer onApplied;
+  private LongSupplier readClock = () -> 0;
   private long applied;
 
   private boolean isReportDue;
@@ -646,7 +648,17 @@ public final class GroupApplier<R> {
     }
 
     context.metrics.readsServed.add(batch.reads().size());
-    batch.serve(applied, obstacle);
+    MachineControl control = control();
+    if (control == null) {
+      batch.serve(applied, obstacle);
+    } else {
+      control.runReads(readClock.getAsLong(), () -> batch.serve(applied, obstacle));
+    }
+  }
+
+  /** Sets the source of the time that reads see. Called before the group starts. */
+  public void setReadClock(LongSupplier epochMillis) {
+    readClock = epochMillis;
   }
 
   /** This member, as log lines name it. */

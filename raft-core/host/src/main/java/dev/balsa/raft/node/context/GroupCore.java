@@ -22,6 +22,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -50,6 +51,7 @@ public final class GroupCore {
   private boolean wasRestoreRequested;
   private LongSupplier recentCommit = () -> 0;
   private Supplier<@Nullable Refusal> beforeProposal = () -> null;
+  private BooleanSupplier beforeRead = () -> true;
 
   /** The caller must not use {@code raw} afterwards. */
   public GroupCore(RawNode raw) {
@@ -140,6 +142,16 @@ public final class GroupCore {
 
   public @Nullable Refusal forward(RequestId first, List<byte[]> commands) {
     return input().forwardNoCopy(first, commands);
+  }
+
+  /** Sets what {@link #prepareRead} runs. */
+  public void beforeRead(BooleanSupplier step) {
+    beforeRead = step;
+  }
+
+  /** Called before clients' reads are served. Linearizable ones must wait while it is false. */
+  public boolean prepareRead() {
+    return beforeRead.getAsBoolean();
   }
 
   public @Nullable Refusal readIndex(RequestId request) {

@@ -58,12 +58,22 @@ final class MemberTime {
     return lagOf(context.clock.epochMillis()) > 0;
   }
 
-  private long lagOf(long now) {
+  /** The replicated time plus what has elapsed here since it changed; 0 if there is none. */
+  long extrapolated() {
+    return extrapolatedAt(context.clock.epochMillis());
+  }
+
+  private long extrapolatedAt(long now) {
     observe();
     // A jump of the monotonic clock must not count. Neither the wall clock nor the ticks follow it.
     long ticked = context.options.tick().multipliedBy(group.ticks() - tick).toMillis();
     long elapsed = Math.min(polls.monotonicMillis() - monotonic, Math.max(now - wall, ticked));
-    long lag = replicated == 0 ? 0 : replicated + elapsed - now;
+    return replicated == 0 ? 0 : replicated + elapsed;
+  }
+
+  private long lagOf(long now) {
+    long extrapolated = extrapolatedAt(now);
+    long lag = extrapolated == 0 ? 0 : extrapolated - now;
     if (lag > QuorumClock.WARN_ABOVE && !hasWarned) {
       hasWarned = true;
       LOG.warn(

@@ -250,7 +250,7 @@ public final class TimeStamper implements GroupPart {
       term = status.hardState().term();
       stampIndex = 0;
       recordedMillis = 0;
-      clock = new QuorumClock(context, polls);
+      clock = new QuorumClock(context, polls, /* warns= */ true);
     }
     return clock;
   }

@@ -168,6 +168,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
         || (read.leaseIndex > 0
             && !core.isRestoring()
             && !context.directory.hasFinding(group.id()))) {
+      var unused = core.prepareRead(); // a local read waits for no other member
       endings.end(() -> parts.applier().readLocally(read));
     } else {
       read.leaseIndex = 0;

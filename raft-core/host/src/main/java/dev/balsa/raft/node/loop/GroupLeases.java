@@ -119,6 +119,9 @@ public final class GroupLeases implements GroupPart {
    */
   void publish() {
     ReadLease lease = parts.core().readLease();
+    if (lease != null && !parts.core().prepareRead()) {
+      lease = null;
+    }
     LeaseReader current = reader;
     if (current == null && lease != null) {
       current = new LeaseReader(context, parts.group(), parts.applier(), loopInbox);

@@ -23,6 +23,7 @@ import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.control.LevelRecorder;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.control.ReadClock;
 import dev.balsa.raft.node.control.SettingsRecorder;
 import dev.balsa.raft.node.control.ShapeChecks;
 import dev.balsa.raft.node.control.TimeStamper;
@@ -194,6 +195,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             leaderTerm,
             snapshots::cannotServe);
     this.polls = control == null ? null : new MemberPolls(context, core, control);
+    ReadClock readClock =
+        polls == null || !control.usesTime() ? null : new ReadClock(context, this, core, polls);
+    if (readClock != null) {
+      applier.setReadClock(readClock::read);
+    }
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
     ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
@@ -251,6 +257,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
                 ? null
                 : new TimeStamper(
                     context, this, core, polls, sleep::onActivity, clients::releaseProposals),
+            readClock,
             control == null || control.supportedVersion() == 1
                 ? null
                 : new VersionSnapshot(control, snapshots::onAsk),

@@ -60,12 +60,12 @@ public final class PendingReads {
 
   /** Whether something waits that {@link #flush} would try. */
   public boolean canFlush() {
-    return !waiting.isEmpty() && !isHeld;
+    return !waiting.isEmpty() && !isHeld && core.prepareRead();
   }
 
   /** Asks for all that wait. Not earlier than they came: the index must be of a later moment. */
   public void flush() {
-    if (waiting.isEmpty() || isHeld) {
+    if (!canFlush()) {
       return;
     }
     long sequence = lastSequence + 1;
