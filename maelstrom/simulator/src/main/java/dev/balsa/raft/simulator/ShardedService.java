@@ -45,7 +45,8 @@ public interface ShardedService<C, R, M extends TypedMachine<C, R>> {
 
   /**
    * The query that answers this command by a linearizable read. By default there is none, and the
-   * command is proposed with an idempotency key.
+   * command is proposed with an idempotency key. If the read's time has passed a deadline whose
+   * {@code onTime} has not run yet, the answer may also be the model's just before that deadline.
    */
   default Optional<Function<M, R>> query(C command) {
     return Optional.empty();

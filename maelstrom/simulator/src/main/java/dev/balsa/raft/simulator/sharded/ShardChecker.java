@@ -29,8 +29,13 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ShardChecker<S, I, R> {
 
-  /** Where a replica is in the log, with its replicated time and application version there. */
-  record Position(long host, long index, boolean isTimed, long millis, int version) {}
+  /**
+   * Where a replica is in the log, with the time and application version that its machine sees.
+   *
+   * @param deadline the machine's next one as of the last batch
+   */
+  record Position(
+      long host, long index, boolean isTimed, long millis, int version, long deadline) {}
 
   private record Logged(int hash, Position first) {}
 
@@ -188,13 +193,18 @@ final class ShardChecker<S, I, R> {
           Property.MONOTONICITY,
           at,
           "the time goes back by " + (latestMillis - at.millis()) + " ms");
-    } else if (at.millis() > world.trueMillis() + world.toleranceMillis()) {
+    }
+    checkNotAhead(at);
+    latestMillis = Math.max(latestMillis, at.millis());
+  }
+
+  private void checkNotAhead(Position at) {
+    if (at.millis() > world.trueMillis() + world.toleranceMillis()) {
       violated(
           Property.INVARIANT,
           at,
           "the time is " + (at.millis() - world.trueMillis()) + " ms ahead");
     }
-    latestMillis = Math.max(latestMillis, at.millis());
   }
 
   private void onExecuted(ClientCall call, Position at, Object result) {
@@ -272,6 +282,9 @@ final class ShardChecker<S, I, R> {
           "a reply is stale: a client had seen index " + call.seenIndex + " before the call");
     }
     seenIndex = Math.max(seenIndex, at.index());
+    if (!isWrite) {
+      checkNotAhead(at); // it may be behind on a member that cannot reach a majority of the clocks
+    }
     step(call, at, result, isWrite);
   }
 
@@ -284,6 +297,11 @@ final class ShardChecker<S, I, R> {
     Map.Entry<Long, S> last = part.floorEntry(isWrite ? at.index() - 1 : at.index());
     S before = last == null ? model.initial() : last.getValue();
     Model.Step<S, Object> step = model.step(before, input);
+    if (!isWrite && at.millis() >= at.deadline() && !model.accepts(input, step.output(), result)) {
+      // The time of a read can pass a deadline before the entry that runs onTime is applied.
+      input = specification.input(call.command, at.deadline() - 1, at.version());
+      step = model.step(before, input);
+    }
     if (!model.accepts(input, step.output(), result)) {
       violated(
           Property.MODEL,

@@ -53,7 +53,8 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
         applied(),
         machine instanceof Timed,
         machine instanceof Timed timed ? timed.now().toEpochMilli() : 0,
-        machine instanceof Versioned versioned ? versioned.version() : 1);
+        machine instanceof Versioned versioned ? versioned.version() : 1,
+        machine.machineControl().orElseThrow().deadlineMillis());
   }
 
   void crash(CrashMode mode) {
