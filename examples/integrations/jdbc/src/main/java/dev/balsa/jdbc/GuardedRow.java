@@ -5,145 +5,100 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
-import java.sql.Date;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Time;
 import java.sql.Timestamp;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.time.LocalDateTime;
-import java.time.LocalTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.time.temporal.ChronoUnit;
 import java.util.Calendar;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TimeZone;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The row that a mapper gets in strict mode: without a way to the connection or the local time
- * zone.
- */
+/** The row that a mapper gets. */
 @NullMarked
 final class GuardedRow implements InvocationHandler {
-  private final ResultSet row;
+  private static final Set<String> CONVERTING =
+      Set.of("getDate", "getTime", "getTimestamp", "getBigDecimal", "getObject");
 
-  private GuardedRow(ResultSet row) {
+  private final ResultSet row;
+  private final boolean isStrict;
+  private final boolean isExact;
+
+  private GuardedRow(ResultSet row, boolean isStrict, boolean isExact) {
     this.row = row;
+    this.isStrict = isStrict;
+    this.isExact = isExact;
   }
 
-  static ResultSet of(ResultSet row) {
+  /**
+   * @param isStrict whether the row has no way to the connection or the local time zone
+   * @param isExact whether {@link Columns} corrects the driver's conversions
+   */
+  static ResultSet of(ResultSet row, boolean isStrict, boolean isExact) {
+    if (!isStrict && !isExact) {
+      return row;
+    }
     return (ResultSet)
         Proxy.newProxyInstance(
             GuardedRow.class.getClassLoader(),
             new Class<?>[] {ResultSet.class},
-            new GuardedRow(row));
+            new GuardedRow(row, isStrict, isExact));
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // UNKNOWN is a marker
   public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments)
       throws Throwable {
+    String name = method.getName();
+    if (isStrict && (name.equals("getStatement") || name.equals("unwrap"))) {
+      throw new Violation.Found(
+          Violation.refused(
+              "a row mapper must not use the connection, whose statements are not checked; call update or query"));
+    }
     try {
-      switch (method.getName()) {
-        case "getStatement", "unwrap" ->
-            throw new Violation.Found(
-                Violation.refused(
-                    "a row mapper must not use the connection, whose statements are not checked; call update or query"));
-        case "getDate", "getTime", "getTimestamp", "getObject" -> {
-          if (arguments != null && arguments.length == 1) {
-            Object value = method.invoke(row, arguments);
-            return value instanceof java.util.Date ? inUtc(value, arguments[0]) : value;
-          }
-        }
-        default -> {}
+      if (arguments == null || !CONVERTING.contains(name)) {
+        return method.invoke(row, arguments);
       }
-      return method.invoke(row, arguments);
+      Object exact = isExact ? readExactly(method, arguments) : Columns.UNKNOWN;
+      if (exact != Columns.UNKNOWN) {
+        return exact;
+      }
+      Object value = method.invoke(row, arguments);
+      return isStrict && arguments.length == 1 && value instanceof java.util.Date
+          ? inUtc(value, indexOf(arguments[0]))
+          : value;
     } catch (InvocationTargetException e) {
       throw Objects.requireNonNullElse(e.getCause(), e);
     }
   }
 
-  /**
-   * Reads the column again in UTC. The local fields of these classes follow the JVM's zone, so they
-   * are overridden too: otherwise {@code getDate(1).toLocalDate()} would be a day early in America.
-   */
+  private @Nullable Object readExactly(Method getter, Object[] arguments) throws SQLException {
+    Object option = arguments.length > 1 ? arguments[1] : null;
+    ZoneId zone = isStrict ? ZoneOffset.UTC : ZoneId.systemDefault();
+    if (option instanceof Calendar calendar) {
+      zone = calendar.getTimeZone().toZoneId();
+    }
+    Class<?> type = option instanceof Class<?> wanted ? wanted : getter.getReturnType();
+    return new Columns(row, zone).read(indexOf(arguments[0]), type);
+  }
+
+  private int indexOf(Object column) throws SQLException {
+    return column instanceof String label ? row.findColumn(label) : (Integer) column;
+  }
+
   @SuppressWarnings("JavaUtilDate") // JDBC's types
-  private Object inUtc(Object value, Object column) throws SQLException {
-    int index = column instanceof String label ? row.findColumn(label) : (Integer) column;
+  private Object inUtc(Object value, int index) throws SQLException {
     Calendar utc = Calendar.getInstance(TimeZone.getTimeZone("UTC"), Locale.ROOT);
     if (value instanceof Timestamp) {
-      return new UtcTimestamp(row.getTimestamp(index, utc));
+      return SqlTimes.timestamp(row.getTimestamp(index, utc).toInstant().atOffset(ZoneOffset.UTC));
     }
     return value instanceof Time
-        ? new UtcTime(row.getTime(index, utc).getTime())
-        : new UtcDate(row.getDate(index, utc).getTime());
-  }
-
-  private static LocalDateTime fields(long millis) {
-    return LocalDateTime.ofInstant(Instant.ofEpochMilli(millis), ZoneOffset.UTC);
-  }
-
-  @SuppressWarnings("JavaUtilDate")
-  private static final class UtcTimestamp extends Timestamp {
-    private static final long serialVersionUID = 1;
-
-    UtcTimestamp(Timestamp value) {
-      super(value.getTime());
-      setNanos(value.getNanos());
-    }
-
-    @Override
-    public LocalDateTime toLocalDateTime() {
-      return LocalDateTime.ofInstant(toInstant(), ZoneOffset.UTC);
-    }
-
-    @Override
-    public String toString() {
-      LocalDateTime local = toLocalDateTime();
-      String time = DateTimeFormatter.ISO_LOCAL_TIME.format(local);
-      return local.toLocalDate() + " " + time + (getNanos() == 0 ? ".0" : "");
-    }
-  }
-
-  @SuppressWarnings("JavaUtilDate")
-  private static final class UtcDate extends Date {
-    private static final long serialVersionUID = 1;
-
-    UtcDate(long millis) {
-      super(millis);
-    }
-
-    @Override
-    public LocalDate toLocalDate() {
-      return fields(getTime()).toLocalDate();
-    }
-
-    @Override
-    public String toString() {
-      return toLocalDate().toString();
-    }
-  }
-
-  @SuppressWarnings("JavaUtilDate")
-  private static final class UtcTime extends Time {
-    private static final long serialVersionUID = 1;
-
-    UtcTime(long millis) {
-      super(millis);
-    }
-
-    @Override
-    public LocalTime toLocalTime() {
-      return fields(getTime()).toLocalTime().truncatedTo(ChronoUnit.SECONDS);
-    }
-
-    @Override
-    public String toString() {
-      return DateTimeFormatter.ISO_LOCAL_TIME.format(toLocalTime());
-    }
+        ? SqlTimes.time(row.getTime(index, utc).getTime(), ZoneOffset.UTC)
+        : SqlTimes.date(row.getDate(index, utc).getTime(), ZoneOffset.UTC);
   }
 }

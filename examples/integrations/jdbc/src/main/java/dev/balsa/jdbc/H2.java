@@ -110,6 +110,11 @@ final class H2 extends SqlDatabase {
   }
 
   @Override
+  @Nullable Violation invalidData(Sql sql, SQLException failure, SqlText statement) {
+    return H2Violations.ofData(failure, statement);
+  }
+
+  @Override
   @Nullable IOException storageFault(SQLException failure) {
     return PASSING_CODES.contains(failure.getErrorCode())
         ? new TransientStorageException(

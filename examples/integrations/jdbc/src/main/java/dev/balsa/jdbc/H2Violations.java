@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import java.sql.SQLException;
+import java.time.DateTimeException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -28,6 +29,34 @@ record H2Violations(Sql sql, Schema schema) {
 
   /** Invalid hexadecimal strings, arguments and date texts, outside SQLSTATE class 22. */
   private static final Set<Integer> INVALID_VALUES = Set.of(90003, 90004, 90008, 90014);
+
+  /**
+   * A scalar subquery with several rows, a malformed date format or escape, values that cannot be
+   * compared, and a step of zero.
+   */
+  private static final Set<Integer> FURTHER_INVALID_VALUES =
+      Set.of(90053, 90056, 90095, 90110, 90142);
+
+  /** What H2 passes on as a general error if a Java library refuses a function's argument. */
+  private static final Set<Class<?>> BAD_ARGUMENTS =
+      Set.of(
+          IllegalArgumentException.class,
+          IndexOutOfBoundsException.class,
+          ArithmeticException.class,
+          DateTimeException.class);
+
+  static @Nullable Violation ofData(SQLException error, SqlText statement) {
+    int code = error.getErrorCode();
+    Throwable cause = error.getCause();
+    if (code == 23514 && cause instanceof SQLException inCheck) {
+      return ofData(inCheck, statement);
+    }
+    boolean isInvalid =
+        FURTHER_INVALID_VALUES.contains(code)
+            || (code == 50000 && cause != null && BAD_ARGUMENTS.contains(cause.getClass()))
+            || (code == 0 && error.getSQLState() != null && statement.find("SIGNAL", "(") >= 0);
+    return isInvalid ? Violation.of(Violation.Kind.DATA, "invalid value", "") : null;
+  }
 
   @Nullable Violation of(SQLException error) throws SQLException {
     String subject = firstArgument(String.valueOf(error.getMessage()));

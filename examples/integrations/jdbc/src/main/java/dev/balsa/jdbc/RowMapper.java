@@ -13,6 +13,10 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 @FunctionalInterface
 public interface RowMapper<T> {
-  /** Reads the current row. It must not move the cursor, keep it, or return null. */
+  /**
+   * Reads the current row. It must not move the cursor, keep it, or return null. {@code
+   * getObject(column, type)} returns every type that a parameter can have; in {@code apply}, {@code
+   * onTime} and {@code nextDeadline} only from feature level 4.
+   */
   T map(ResultSet row) throws SQLException;
 }

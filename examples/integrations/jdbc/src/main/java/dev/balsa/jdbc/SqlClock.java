@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
  * @param millis the replicated time; 0 if the group has none
  * @param mustAgree whether the statement may change the state, so that all members must see the
  *     same
+ * @param allowsSharedFunctions whether a date function may read the clock in a statement that also
+ *     evaluates it for an index, a CHECK or a generated column; from feature level 4
  */
 @NullMarked
-record SqlClock(long millis, boolean mustAgree) {
-  static final SqlClock LOCAL = new SqlClock(0, false);
+record SqlClock(long millis, boolean mustAgree, boolean allowsSharedFunctions) {
+  static final SqlClock LOCAL = new SqlClock(0, false, false);
 
   /** Null if the statement must not read the clock. */
   @Nullable Instant read() {

@@ -107,8 +107,19 @@ public abstract class SqlDatabase {
   abstract @Nullable Violation violation(
       Sql sql, SQLException failure, SqlText statement, Schema agreed) throws SQLException;
 
+  /**
+   * From feature level 4: a further failure that only the statement and the values cause, or null.
+   */
+  abstract @Nullable Violation invalidData(Sql sql, SQLException failure, SqlText statement)
+      throws SQLException;
+
   /** The corruption or passing fault that the driver reports, if any. */
   abstract @Nullable IOException storageFault(SQLException failure);
+
+  /** Whether the failure can come from ordinary SQL, but also from this member's storage. */
+  boolean isAmbiguous(SQLException failure) {
+    return false;
+  }
 
   /** As {@link #storageFault}, for a chain of causes. An I/O error counts as one that can pass. */
   @Nullable IOException faultIn(Throwable failure) {

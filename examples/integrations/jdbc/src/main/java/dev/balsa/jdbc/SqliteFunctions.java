@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,9 @@ final class SqliteFunctions {
    */
   Set<String> pure = Set.of();
 
+  /** How often a date function has read the clock. CURRENT_TIMESTAMP and the like do not count. */
+  long clockReads;
+
   /** Why a function has just failed its statement. The driver passes on only a text. */
   @Nullable SQLException failure;
 
@@ -112,6 +116,25 @@ final class SqliteFunctions {
     return argument != null
         && (NOW.contains(argument.string(0))
             || (argument.word(0).isEmpty() && NOW.contains(argument.name(0))));
+  }
+
+  /** A condition that is true if the call at this index reads the clock; null if it is no date. */
+  static @Nullable String readsClock(SqlText text, int i) {
+    if (!DATE_FUNCTIONS.contains(text.call(i))) {
+      return null;
+    }
+    List<SqlText> arguments = text.items(i + 1);
+    int time = timeArgument(text.call(i));
+    if (arguments.size() <= time) {
+      return "1";
+    }
+    StringJoiner condition = new StringJoiner(" OR ");
+    int end = text.call(i).equals("TIMEDIFF") ? arguments.size() : time + 1;
+    for (SqlText argument : arguments.subList(time, end)) {
+      // LIKE ignores case, and stops at a NUL as the date functions do.
+      NOW.forEach(word -> condition.add("CAST(" + argument + " AS TEXT) LIKE '" + word + "'"));
+    }
+    return condition.toString();
   }
 
   private static int timeArgument(String function) {
@@ -213,12 +236,9 @@ final class SqliteFunctions {
     private String now() throws SQLException {
       if (pure.contains(name)) {
         // The entry of an index could never be found again.
-        throw new Violation.Found(
-            Violation.refused(
-                "'now' cannot be used where "
-                    + name
-                    + "() serves an index, a CHECK or a generated column; bind the time"));
+        throw new Violation.Found(Violation.impureDate(name));
       }
+      clockReads += DATE_FUNCTIONS.contains(name) ? 1 : 0;
       Instant now = clock.read();
       if (now == null) {
         throw new Violation.Found(Violation.noClock());

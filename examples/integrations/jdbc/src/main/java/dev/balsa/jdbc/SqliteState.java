@@ -33,7 +33,7 @@ record SqliteState(SqlDatabase database, Sql reader) implements Snapshot {
       for (String table : tables) {
         if (!SqlDatabase.isInternal(table)) {
           writeBytes(table.getBytes(StandardCharsets.UTF_8), out);
-          writeRows(select(table), out);
+          writeTable(table, out);
         }
       }
     } catch (SQLException e) {
@@ -41,6 +41,18 @@ record SqliteState(SqlDatabase database, Sql reader) implements Snapshot {
       throw fault != null ? fault : new IOException("cannot read the rows: " + e.getMessage(), e);
     }
     out.flush();
+  }
+
+  private void writeTable(String table, DataOutputStream out) throws IOException, SQLException {
+    try {
+      writeRows(select(table), out);
+    } catch (SQLException e) {
+      if (!Sqlite.isContentError(e)) {
+        throw e;
+      }
+      // A virtual table that cannot be read. If it fails on one member alone, that member is odd.
+      out.writeByte('x');
+    }
   }
 
   /** In the order of the table's own B-tree, so that SQLite need not sort. */

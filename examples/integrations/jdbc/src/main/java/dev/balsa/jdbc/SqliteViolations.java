@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
 /**
@@ -38,6 +39,19 @@ record SqliteViolations(Sql sql, Schema schema) {
           "fts5: syntax error", "invalid pattern",
           "unterminated string", "invalid pattern",
           "too many levels of trigger recursion", "recursion too deep");
+
+  /** The beginnings of the messages of a malformed full-text query. */
+  private static final Pattern BAD_SEARCH =
+      Pattern.compile("fts5|no such column|unknown special|malformed MATCH|expected integer");
+
+  /** Those of a statement that is too large to compile. */
+  private static final Pattern TOO_LARGE =
+      Pattern.compile("Expression tree is too large|too many (SQL variables|terms in compound)");
+
+  /** Those that a running statement can get from this member's file, schema or query plan. */
+  private static final Pattern LOCAL_ERRORS =
+      Pattern.compile(
+          "SQL logic error|invalid fts5 file|no such (table|module|tokenizer)|unable to ");
 
   private record ForeignKey(String table, int id, List<String> columns, String parent) {}
 
@@ -82,12 +96,34 @@ record SqliteViolations(Sql sql, Schema schema) {
             .noneMatch(message::startsWith)) {
       return false;
     }
+    return compiles(sql, statement);
+  }
+
+  private static boolean compiles(Sql sql, SqlText statement) throws SQLException {
     try {
       sql.connection().prepareStatement(statement.source).close();
       return true;
     } catch (SQLiteException e) {
       return false;
     }
+  }
+
+  /**
+   * A statement that compiles gets a generic error from a function or virtual table that refuses a
+   * value. One that does not compile may lack a table or feature that other members have.
+   */
+  static @Nullable Violation ofData(Sql sql, SQLiteException error, SqlText statement)
+      throws SQLException {
+    String message = engineMessage(error);
+    SQLiteErrorCode code = error.getResultCode();
+    if (code != SQLiteErrorCode.SQLITE_ERROR && code != SQLiteErrorCode.SQLITE_RANGE) {
+      return null;
+    } else if (TOO_LARGE.matcher(message).lookingAt()) {
+      return data("statement too large", "");
+    } else if (LOCAL_ERRORS.matcher(message).lookingAt() || !compiles(sql, statement)) {
+      return null;
+    }
+    return data(BAD_SEARCH.matcher(message).lookingAt() ? "invalid pattern" : "invalid value", "");
   }
 
   private static Violation ofVirtualTable(SqlText statement) {

@@ -39,6 +39,13 @@ record Violation(Kind kind, String name, String detail, Set<String> usedIndexes)
             + " can differ between members; compute the value outside the machine and put it into the command");
   }
 
+  static Violation impureDate(String function) {
+    return refused(
+        "'now' cannot be used where "
+            + function
+            + "() serves an index, a CHECK or a generated column; bind the time");
+  }
+
   static Violation noClock() {
     return refused(
         "the statement reads the clock, but the group has no replicated time; implement Timed, or put the time into the command");

@@ -19,6 +19,9 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 /** A machine that is fed log entries directly. A command is the number of a registered lambda. */
@@ -216,6 +219,29 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
 
   List<String> rows(String sql, Object... parameters) {
     return query(sql, row -> String.valueOf(row.getString(1)), parameters);
+  }
+
+  <T> List<T> map(String sql, RowMapper<T> mapper, Object... parameters) {
+    return query(sql, mapper, parameters);
+  }
+
+  /** Runs a client's read, as the host does. */
+  Object read(Body body) {
+    return readAt(0, body);
+  }
+
+  Object readAt(long millis, Body body) {
+    FutureTask<Object> read = new FutureTask<>(() -> body.run(this));
+    machineControl().orElseThrow().runReads(millis, read);
+    try {
+      return read.get();
+    } catch (ExecutionException | InterruptedException e) {
+      throw new CompletionException(e.getCause());
+    }
+  }
+
+  int featureLevel() {
+    return groupSettings().featureLevel();
   }
 
   String hash() throws IOException {

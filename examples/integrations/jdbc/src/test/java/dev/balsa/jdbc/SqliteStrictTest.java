@@ -9,8 +9,12 @@ import dev.balsa.raft.spi.TransientStorageException;
 import java.io.RandomAccessFile;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.sql.Timestamp;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.HashSet;
 import java.util.List;
@@ -252,6 +256,123 @@ class SqliteStrictTest extends StrictContract {
       assertThat(replica.write("INSERT OR IGNORE INTO t VALUES (1, 'a')")).isEqualTo("1");
       assertThatThrownBy(() -> replica.write("INSERT OR IGNORE INTO k VALUES (1), (1)"))
           .hasMessageContaining("could change its effect");
+    }
+  }
+
+  @Test
+  void aClockDefaultWorksBesideADateCheckFromLevelFour() throws Exception {
+    for (String kind : List.of("", " WITHOUT ROWID")) {
+      Replica replica =
+          strict(
+              "CREATE TABLE d (id INT PRIMARY KEY, due CHECK (date(due) NOT NULL), made DEFAULT (date('now')))"
+                  + kind,
+              "CREATE INDEX by_day ON d (date(made))");
+      String insert = "INSERT INTO d (id, due) VALUES (?, ?)";
+      replica.batch(Replica.Log.time(NOON));
+      assertThat(replica.write(insert, 1, "2031-01-01")).startsWith(REFUSED + "'now' cannot");
+      replica.batch(Replica.Log.level(4));
+      assertThat(replica.write(insert, 1, "2031-01-01")).isEqualTo("1");
+      assertThat(replica.write("UPDATE d SET due = date('now', '+1 day')")).isEqualTo("1");
+      assertThat(replica.write(insert, 2, "Now\0x")).startsWith(REFUSED + "'now' cannot");
+      assertThat(replica.write("UPDATE d SET due = date(), made = 'now'")).startsWith(REFUSED);
+      assertThat(
+              replica.write(
+                  "WITH n (i) AS (SELECT 2 UNION SELECT i + 1 FROM n WHERE i < 10100)"
+                      + " INSERT INTO d (id, due) SELECT i, iif(i = 10100, 'now', 0) FROM n"))
+          .startsWith(REFUSED);
+      assertThat(replica.rows("SELECT due || ' ' || made FROM d"))
+          .containsExactly("2030-01-03 2030-01-02");
+    }
+  }
+
+  @Test
+  void readsTheDatesThatSqliteWrites() throws Exception {
+    Replica replica = raised(TABLE);
+    Instant expected = Instant.parse("2030-01-02T12:00:00.500Z");
+    for (String value :
+        List.of(
+            "datetime('2030-01-02 12:00:00.5', 'subsec')",
+            "'2030-01-02T13:00:00.5+01:00'",
+            "'2030-01-02T12:00:00.5Z'")) {
+      assertThat(replica.queryInstant("SELECT " + value)).contains(expected);
+    }
+    assertThat(replica.map("SELECT julianday(?)", row -> row.getTimestamp(1), expected.toString()))
+        .singleElement()
+        .returns(expected, Timestamp::toInstant);
+    assertThatThrownBy(() -> replica.queryInstant("SELECT 'never'"))
+        .hasCauseInstanceOf(SQLException.class);
+  }
+
+  @Test
+  void anErrorThatMayBeLocalNeverRejects() throws Exception {
+    Replica replica = raised("CREATE VIRTUAL TABLE f USING fts5(body)");
+    for (String sql :
+        List.of("INSERT INTO f (f) VALUES ('newer')", "DELETE FROM f WHERE 'a' MATCH 'b'")) {
+      replica.write("INSERT INTO f VALUES ('a')");
+      assertThatThrownBy(() -> replica.write(sql)).hasMessageContaining("cannot run");
+      replica.index = replica.reopenAfterFailure();
+    }
+  }
+
+  private Replica withStaleIndex() throws Exception {
+    Replica replica =
+        raised(
+            "CREATE TABLE pages (id INTEGER PRIMARY KEY, body TEXT UNIQUE)",
+            "CREATE VIRTUAL TABLE words USING fts5(body, content='pages', content_rowid='id')");
+    replica.write("INSERT INTO words (rowid, body) VALUES (5, 'hello')");
+    return replica;
+  }
+
+  @Test
+  void aStaleFullTextIndexFailsAReadAndHaltsACommandThatCatchesIt() throws Exception {
+    Replica replica = withStaleIndex();
+    String search = "SELECT body FROM words('hello')";
+    assertThatThrownBy(() -> replica.read(db -> db.rows(search)))
+        .hasMessageContaining("missing row");
+    assertThat(replica.context.reported()).isEmpty();
+    assertThat(replica.write("INSERT INTO pages VALUES (1, 'a')")).isEqualTo("1");
+    Replica.Body catching =
+        db -> {
+          try {
+            return db.rows(search);
+          } catch (IllegalStateException e) {
+            return "caught";
+          }
+        };
+    assertThatThrownBy(() -> replica.run(catching))
+        .hasMessageContaining("missing row")
+        .satisfies(halt -> assertThat(database.faultIn(halt)).isNull());
+  }
+
+  @Test
+  void inconsistentVirtualTablesAreNoCorruptionAndHideNone() throws Exception {
+    Replica replica =
+        raised(
+            "CREATE VIRTUAL TABLE f USING fts5(body)",
+            "CREATE VIRTUAL TABLE g USING fts4(body)",
+            "CREATE VIRTUAL TABLE r USING rtree(id, low, high)",
+            "CREATE TABLE k (id INTEGER PRIMARY KEY, v TEXT UNIQUE)",
+            "INSERT INTO k VALUES (1, 'findable')",
+            "INSERT INTO f VALUES ('a'); INSERT INTO g VALUES ('a'); INSERT INTO r VALUES (1, 1, 2)");
+    replica.write("UPDATE f_content SET c0 = 'b'");
+    replica.write("UPDATE g_content SET c0body = 'b'");
+    String readable = replica.hash();
+    replica.write("UPDATE r_node SET data = unhex('0000ffff' || substr(hex(data), 9))");
+    assertThat(replica.hash()).isNotEqualTo(readable).isEqualTo(replica.hash());
+
+    Path directory = replica.checkpointTo(root.resolve("checkpoint"));
+    replica.verifyCheckpoint(directory);
+    Path file = directory.resolve(database.fileName);
+    byte[] bytes = Files.readAllBytes(file);
+    byte[] wrongKey = bytes.clone();
+    wrongKey[new String(bytes, StandardCharsets.ISO_8859_1).lastIndexOf("findable")]++;
+    byte[] wrongFreeList = bytes.clone();
+    wrongFreeList[39]++;
+    wrongFreeList[35] = 2;
+    for (byte[] corrupt : List.of(wrongKey, wrongFreeList)) {
+      Files.write(file, corrupt);
+      assertThatThrownBy(() -> replica.verifyCheckpoint(directory))
+          .isInstanceOf(CorruptDataException.class);
     }
   }
 

@@ -4,6 +4,7 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.CorruptDataException;
 import java.io.IOException;
@@ -64,6 +65,13 @@ abstract class StrictContract {
   Replica strict(String... steps) throws IOException {
     Replica replica = open(false, steps);
     replica.batch(replica.settings(true));
+    return replica;
+  }
+
+  /** As {@link #strict}, at feature level 4. */
+  Replica raised(String... steps) throws IOException {
+    Replica replica = strict(steps);
+    replica.batch(Replica.Log.level(4));
     return replica;
   }
 
@@ -299,6 +307,69 @@ abstract class StrictContract {
   }
 
   @Test
+  void theClockAdvancesInReadsAndNowhereElse() throws Exception {
+    Replica replica = strict("CREATE VIEW today AS SELECT CURRENT_DATE AS d");
+    replica.batch(Replica.Log.time(NOON));
+    String today = "SELECT d FROM today";
+    for (int days = 0; days < 3; days++) {
+      assertThat(replica.readAt(NOON + days * 86_400_000L, db -> db.rows(today)))
+          .isEqualTo(List.of("2030-01-0" + (2 + days)));
+    }
+    assertThat(replica.rows(today)).containsExactly("2030-01-02");
+    assertThat(replica.select(today)).isEqualTo("2030-01-02");
+  }
+
+  @Test
+  void commandsAndDeadlinesReadExactlyFromTheLevelOnAlsoAfterARestartOrInstall() throws Exception {
+    Replica replica = strict(TABLE);
+    Replica.Body instant = db -> db.queryInstant("SELECT ?", Instant.MAX).orElseThrow();
+    Instant saturated = Instant.ofEpochMilli(Long.MAX_VALUE);
+    assertThat(replica.read(instant)).isEqualTo(Instant.MAX);
+    assertThat(instant.run(replica)).isEqualTo(saturated); // as in nextDeadline
+    assertThat(replica.batch(log.command(instant), Replica.Log.level(4), log.command(instant)))
+        .containsExactly(saturated.toString(), Instant.MAX.toString());
+
+    Replica joiner = open(false, TABLE);
+    joiner.install(replica.checkpointTo(root.resolve("checkpoint")), replica.index);
+    joiner.index = replica.index;
+    for (Replica member : List.of(joiner, keep(replica.restart()))) {
+      assertThat(member.run(instant)).isEqualTo(Instant.MAX.toString());
+    }
+  }
+
+  @Test
+  void anInvalidValueHaltsBelowLevelFourAndThenRejectsWithOrWithoutStrictMode() throws Exception {
+    List<String> invalid =
+        database.isH2()
+            ? List.of(
+                "SELECT (SELECT x FROM SYSTEM_RANGE(1, 2))",
+                "SELECT REGEXP_REPLACE('a', 'a', '$9')",
+                "SELECT STRINGDECODE('\\x')",
+                "SELECT DATEADD(YEAR, 2000000000, DATE '2030-01-02')",
+                "SELECT x FROM SYSTEM_RANGE(1, 2, 0)",
+                "SELECT 1 WHERE DATE '2030-01-02' = 1",
+                "SELECT SIGNAL('45000', 'no')")
+            : List.of(
+                "SELECT ntile(0) OVER ()",
+                "SELECT json_object('a')",
+                "SELECT median('x')",
+                "SELECT 1" + " + 1".repeat(1_001));
+    for (boolean isStrict : List.of(false, true)) {
+      Replica replica = open(false, TABLE);
+      replica.batch(replica.settings(isStrict));
+      replica.flush().toCompletableFuture().join();
+      for (String sql : invalid) {
+        assertThatThrownBy(() -> replica.select(sql)).hasMessageContaining("cannot run");
+        replica.index = replica.reopenAfterFailure();
+      }
+      replica.batch(Replica.Log.level(4));
+      invalid.forEach(sql -> assertThat(replica.select(sql)).startsWith(VIOLATED));
+      assertThatThrownBy(() -> replica.select("SELECT absent FROM t"))
+          .hasMessageContaining("cannot run");
+    }
+  }
+
+  @Test
   void refusedSqlRejectsItsCommandEvenFromStepsThatRanBeforeStrictMode() throws Exception {
     Replica replica =
         strict(
@@ -448,6 +519,32 @@ abstract class StrictContract {
             new AtomicLong())) {
       assertThat(replica.select("SELECT ?", value))
           .startsWith("DECLINED: invalid-parameter: parameter 1: ");
+    }
+  }
+
+  /** Holds the manual's example. */
+  private static final class Payments extends JdbcMachine<Long, Long> {
+    Payments(SqlDatabase database) {
+      super(database, Codec.LONG, Codec.LONG, "CREATE TABLE payments (cents BIGINT)");
+    }
+
+    @Override
+    protected Long apply(Long command, long index) {
+      return command;
+    }
+
+    List<BigDecimal> add(BigDecimal amount) {
+      update("INSERT INTO payments (cents) VALUES (?)", amount.movePointRight(2).longValueExact());
+      return query("SELECT SUM(cents) FROM payments", row -> BigDecimal.valueOf(row.getLong(1), 2));
+    }
+  }
+
+  @Test
+  void moneyInCentsAddsUpExactly() throws Exception {
+    try (Payments payments = new Payments(database)) {
+      payments.open(new Replica.Context(root, false, new ArrayList<>()));
+      payments.add(new BigDecimal("0.1"));
+      assertThat(payments.add(new BigDecimal("0.2"))).containsExactly(new BigDecimal("0.30"));
     }
   }
 
