@@ -461,8 +461,9 @@ public final class AdminTool {
       throws InterruptedException, IOException {
     Calls calls = connect(0);
     terminal.confirm("raises the application version to " + version + ", which cannot be undone");
-    calls.onAny(
-        0, stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
+    // Migrations can take long.
+    calls.onAnyUntimed(
+        stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
     terminal.done("the application version is " + version);
   }
 }

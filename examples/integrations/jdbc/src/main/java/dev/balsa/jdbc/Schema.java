@@ -10,16 +10,51 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** The statements that build the tables. The database records those that it has run. Immutable. */
+/**
+ * The statements that build the tables. The database records those that it has run: steps under
+ * positive numbers, and the statements of migrations under negative ones. Immutable.
+ *
+ * @param migrated the definitions as they are after the migrations; empty if none has run
+ */
 @NullMarked
-record Schema(SqlDatabase database, List<String> steps) {
+record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
+  Schema(SqlDatabase database, List<String> steps) {
+    this(database, steps, List.of());
+  }
+
   /** The steps that the database has run, which may be more or fewer than those of the code. */
   static Schema storedIn(SqlDatabase database, Sql sql) throws SQLException {
     boolean isNew = database.tables(sql).stream().noneMatch("balsa_schema"::equalsIgnoreCase);
+    if (isNew) {
+      return new Schema(database, List.of());
+    }
+    List<String> steps = sql.strings("SELECT ddl FROM balsa_schema WHERE step > 0 ORDER BY step");
+    List<String> later =
+        sql.strings("SELECT ddl FROM balsa_schema WHERE step < 0 ORDER BY step DESC");
+    if (later.isEmpty()) {
+      return new Schema(database, steps);
+    }
+    // SQLite's own definitions also follow renames. H2's have generated names, which can differ.
     return new Schema(
-        database, isNew ? List.of() : sql.strings("SELECT ddl FROM balsa_schema ORDER BY step"));
+        database,
+        steps,
+        database.isH2()
+            ? Stream.concat(steps.stream(), later.stream()).toList()
+            : sql.strings("SELECT sql FROM sqlite_master WHERE sql IS NOT NULL ORDER BY rowid"));
+  }
+
+  /** Records a statement of a migration that has just run. */
+  static void recordMigrated(String statement, Sql sql) throws SQLException {
+    long last =
+        sql.query("SELECT COUNT(*) FROM balsa_schema WHERE step < 0", row -> row.getLong(1)).get(0);
+    sql.update("INSERT INTO balsa_schema VALUES (?, ?)", -last - 1, statement);
+  }
+
+  private List<String> definitions() {
+    return migrated.isEmpty() ? steps : migrated;
   }
 
   void requireCompatibleWith(Schema stored) throws SQLException {
@@ -27,9 +62,15 @@ record Schema(SqlDatabase database, List<String> steps) {
       // An edited step would run only on new members, which would then differ from the others.
       if (!withoutSpace(stored.steps.get(i)).equals(withoutSpace(steps.get(i)))) {
         throw new SQLException(
-            "schema step %s is \"%s\", but the database has run \"%s\"; restore that step, and append a new one"
+            "schema step %s is \"%s\", but the database has run \"%s\"; restore that step, and make the change in a migration"
                 .formatted(i + 1, steps.get(i), stored.steps.get(i)));
       }
+    }
+    // A new member would run it before the migrations, and this one after them.
+    if (!stored.migrated.isEmpty() && steps.size() > stored.steps.size()) {
+      throw new SQLException(
+          "schema step %s was appended after the database ran a migration; move \"%s\" into a migration to a new version"
+              .formatted(stored.steps.size() + 1, steps.get(stored.steps.size())));
     }
   }
 
@@ -53,7 +94,7 @@ record Schema(SqlDatabase database, List<String> steps) {
   }
 
   Schema prefix(int count) {
-    return new Schema(database, steps.subList(0, Math.min(count, steps.size())));
+    return count >= steps.size() ? this : new Schema(database, steps.subList(0, count));
   }
 
   /** A step may hold several statements. */
@@ -62,11 +103,14 @@ record Schema(SqlDatabase database, List<String> steps) {
   }
 
   List<SqlText> statements() {
-    return steps.stream().flatMap(step -> database.parse(step).statements().stream()).toList();
+    return definitions().stream()
+        .flatMap(step -> database.parse(step).statements().stream())
+        .toList();
   }
 
   boolean mentions(String name) {
-    return !name.isEmpty() && steps.stream().anyMatch(step -> database.parse(step).mentions(name));
+    return !name.isEmpty()
+        && definitions().stream().anyMatch(step -> database.parse(step).mentions(name));
   }
 
   /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.service.Migration;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,10 +63,35 @@ final class StepRules {
     }
   }
 
-  private @Nullable String dependsOnMember(SqlText statement, List<SqlText> earlier) {
+  /** Refuses a migration whose effect can differ between members. */
+  void check(Migration migration) {
+    if (migration.statements().isEmpty()) {
+      throw new IllegalArgumentException(
+          "the migration to version %s is a method, which a SQL machine cannot undo; use Migration.sql"
+              .formatted(migration.version()));
+    }
+    for (String text : migration.statements()) {
+      for (SqlText statement : database.parse(text).statements()) {
+        String reason = dependsOnConnection(statement);
+        if (reason == null
+            && (Schema.created(statement, "INDEX").isEmpty()
+                ? isGenerated(statement, database::usesClock)
+                : database.usesClock(statement))) {
+          reason = "reads the clock for an index or a generated column; store the time in a column";
+        }
+        if (reason != null) {
+          throw new IllegalArgumentException(
+              "the migration to version %s is not deterministic: \"%s\" %s"
+                  .formatted(migration.version(), statement, reason));
+        }
+      }
+    }
+  }
+
+  private @Nullable String dependsOnConnection(SqlText statement) {
     if (!isData(statement)
         && !statement.isAny(0, "CREATE", "ALTER", "DROP", "COMMENT", "REINDEX")) {
-      return "is no DDL or write; the effect of PRAGMA, SET, ATTACH or ANALYZE depends on the connection or on when it runs, so remove it";
+      return "is no DDL or write; the effect of PRAGMA, SET, ATTACH, ANALYZE or COMMIT depends on the connection or on when it runs, so remove it";
     }
     if (isTemporary(statement)) {
       return "creates a temporary or linked object, which is not replicated; use an ordinary table";
@@ -77,15 +103,22 @@ final class StepRules {
     if (isGenerated(statement, column -> column.containsAny("SELECT"))) {
       return "generates a column from other rows, so a restore would change it; write the column in the commands";
     }
-    boolean usesClock = database.usesClock(statement);
-    if (usesClock && !isTimed) {
-      return "reads the clock, as CURRENT_TIMESTAMP does; implement Timed, and SQL's clock is the replicated time";
+    return database.usesClock(statement) && !isTimed
+        ? "reads the clock, as CURRENT_TIMESTAMP does; implement Timed, and SQL's clock is the replicated time"
+        : null;
+  }
+
+  private @Nullable String dependsOnMember(SqlText statement, List<SqlText> earlier) {
+    String reason = dependsOnConnection(statement);
+    if (reason != null) {
+      return reason;
     }
+    boolean usesClock = database.usesClock(statement);
     boolean fillsRows = isData(statement) || isCopy(statement);
     if (usesClock
         ? fillsRows || statement.has(0, "ALTER") || isGenerated(statement, database::usesClock)
         : fillsRows && reachesClock(statement, earlier)) {
-      return "reads the clock outside a command, where there is no replicated time; write a constant, or do it in a command";
+      return "reads the clock outside a command, where there is no replicated time; write a constant, or do it in a migration";
     }
     return null;
   }
@@ -109,10 +142,10 @@ final class StepRules {
             || (isData(statement)
                 && (relations(old).contains(statement.writtenTable())
                     || statement.containsAny("SELECT", "TRUNCATE"))))) {
-      return "reads or changes rows, which differ because members run it at different log indexes; do that in a command with @Since";
+      return "reads or changes rows, which differ because members run it at different log indexes; do that in a migration (Versioned.migrations)";
     }
     if (relations(old).contains(tableOfWritingTrigger(statement))) {
-      return "adds a trigger to an existing table, which members would fire from different log indexes on; do its writes in the commands of a new application version";
+      return "adds a trigger to an existing table, which members would fire from different log indexes on; do that in a migration (Versioned.migrations)";
     }
     String dropped = statement.has(0, "DROP") ? statement.name(statement.objectAt(2)) : "";
     boolean loosens =
@@ -129,7 +162,7 @@ final class StepRules {
                                     && dropped.equals(Schema.created(other, "INDEX")))))
             || isRecreated(Schema.created(statement, "TABLE"), old, earlier);
     return loosens
-        ? "can remove a constraint, so this member would accept commands that the others reject; add a new table, and move the rows in commands"
+        ? "can remove a constraint, so this member would accept commands that the others reject; do that in a migration (Versioned.migrations)"
         : null;
   }
 
@@ -170,7 +203,7 @@ final class StepRules {
             || (statement.has(name - 1, ".") && statement.name(name - 2).equals("TEMP")));
   }
 
-  private static boolean isData(SqlText statement) {
+  static boolean isData(SqlText statement) {
     return statement.isAny(0, "INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "WITH", "TRUNCATE");
   }
 

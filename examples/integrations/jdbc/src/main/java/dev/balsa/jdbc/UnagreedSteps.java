@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class UnagreedSteps {
+  private static final String ADVICE =
+      ". To avoid this, change the schema in migrations (Versioned.migrations), not in appended steps";
+
   private final Schema local;
   private final List<Long> agreed;
   private final Set<String> newRelations = new HashSet<>();
@@ -22,6 +27,48 @@ final class UnagreedSteps {
   UnagreedSteps(Schema local, List<Long> agreed) {
     this.local = local;
     this.agreed = agreed;
+  }
+
+  /**
+   * Why the statement might copy or pick rows in another order elsewhere; null if it cannot. The
+   * order decides the rowids of copies, and the rows within a LIMIT.
+   */
+  @Nullable String doubtAboutOrder(Sql sql, SqlText statement) {
+    if (local.database().isH2()
+        || statement.writeAt() < 0
+        || statement.find("ORDER", "BY") >= 0
+        || !(statement.containsAny("LIMIT")
+            || (statement.isAny(statement.writeAt(), "INSERT", "REPLACE")
+                && statement.containsAny("SELECT")))) {
+      return null;
+    }
+    for (int step = agreed.size(); step < local.steps().size(); step++) {
+      for (SqlText change : local.statementsOf(step)) {
+        if (!Schema.created(change, "INDEX").isEmpty() && reorders(sql, statement, change)) {
+          return "the index of schema step %s, which the group had not recorded at this index, changes the order of its rows; replace this replica%s"
+              .formatted(step + 1, ADVICE);
+        }
+      }
+    }
+    return null;
+  }
+
+  /** A search for one value in each column of the index keeps the order of the rowids. */
+  private boolean reorders(Sql sql, SqlText statement, SqlText index) {
+    int columns = index.items(index.objectAt(index.find("ON") + 1) + 1).size();
+    try (Statement query = sql.connection().createStatement();
+        ResultSet row = query.executeQuery("EXPLAIN QUERY PLAN " + statement.source)) {
+      while (row.next()) {
+        String plan = row.getString("detail");
+        if (local.database().parse(plan).mentions(Schema.created(index, "INDEX"))
+            && (plan.split("=\\?", -1).length <= columns || statement.containsAny("IN", "OR"))) {
+          return true;
+        }
+      }
+      return false;
+    } catch (SQLException e) {
+      return true; // the statement itself would fail in the same way
+    }
   }
 
   /** Why a statement that succeeds here might have another effect elsewhere; null if it cannot. */
@@ -41,8 +88,8 @@ final class UnagreedSteps {
       for (SqlText change : local.statementsOf(step)) {
         String relation = silentlyChanged(change, statement);
         if (old.contains(relation) && statement.mentions(relation)) {
-          return "schema step %s, which the group had not recorded at this index, could change its effect; replace this replica"
-              .formatted(step + 1);
+          return "schema step %s, which the group had not recorded at this index, could change its effect; replace this replica%s"
+              .formatted(step + 1, ADVICE);
         }
       }
     }
@@ -77,8 +124,8 @@ final class UnagreedSteps {
     for (int step = agreed.size(); step < local.steps().size(); step++) {
       for (SqlText statement : local.statementsOf(step)) {
         if (!isHarmless(sql, statement, failed, subject, violation)) {
-          return "schema step %s, which the group had not recorded at this index, could be the cause; replace this replica, or skip the command"
-              .formatted(step + 1);
+          return "schema step %s, which the group had not recorded at this index, could be the cause; replace this replica, or skip the command%s"
+              .formatted(step + 1, ADVICE);
         }
       }
     }
@@ -121,7 +168,9 @@ final class UnagreedSteps {
       int table = step.objectAt(2);
       return newRelations.contains(step.name(table))
           ? !step.containsAny("REFERENCES", "RENAME")
-          : isPlainColumn(step, table, failed, subject);
+          : isPlainColumn(step, table, failed, subject)
+              && !(step.containsAny("REFERENCES")
+                  && violation.kind() == Violation.Kind.FOREIGN_KEY);
     }
     if (!Schema.created(step, "TRIGGER").isEmpty()) {
       return newRelations.contains(step.name(step.objectAt(step.find("ON") + 1)));
@@ -154,15 +203,7 @@ final class UnagreedSteps {
         && !column.isEmpty()
         && !hasDomain
         && !definition.containsAny(
-            "CONSTRAINT",
-            "UNIQUE",
-            "PRIMARY",
-            "CHECK",
-            "REFERENCES",
-            "AS",
-            "GENERATED",
-            "UPDATE",
-            "SELECT")
+            "CONSTRAINT", "UNIQUE", "PRIMARY", "CHECK", "AS", "GENERATED", "UPDATE", "SELECT")
         && (value < 0
             ? definition.find("NOT", "NULL") < 0
             : isConstant(definition.slice(value + 1, definition.size())))

@@ -23,6 +23,15 @@ public final class RefusedException extends RaftException {
    */
   public static final String HALTED = "HALTED";
 
+  /**
+   * The {@link #code} of a raise of the application version whose migration violates a constraint,
+   * or was skipped. With shards, only those that the message names are unchanged.
+   */
+  public static final String MIGRATION_REFUSED = "MIGRATION_REFUSED";
+
+  /** The {@link #code} of a raise for which the members have different migrations. */
+  public static final String MIGRATIONS_DIFFER = "MIGRATIONS_DIFFER";
+
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;

@@ -5,6 +5,7 @@ import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.UnsupportedVersionException;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -38,6 +39,7 @@ final class Control implements MachineControl {
   int appliedVersion = 1;
   final RecordedSettings settings;
   final ShapeGate gate;
+  final Migrations migrations;
 
   private final TypedMachine<?, ?> machine;
 
@@ -58,6 +60,7 @@ final class Control implements MachineControl {
     this.machine = machine;
     this.settings = new RecordedSettings(shapes, machine::usesFeatureLevel);
     this.gate = new ShapeGate(settings);
+    this.migrations = new Migrations(machine);
   }
 
   static Control of(Object machine) {
@@ -75,6 +78,7 @@ final class Control implements MachineControl {
    */
   void load(SessionRows rows) throws IOException {
     machine.checks.load(rows);
+    migrations.load(rows);
     byte[] row = rows.get(ROW);
     time = row == null ? 0 : SessionRows.longAt(row, 0);
     isExact = row != null && row.length > ROW_BYTES;
@@ -141,6 +145,7 @@ final class Control implements MachineControl {
 
   /** Commands share a time entry, and an earlier one may have set a deadline that is overdue. */
   void beforeCommand() throws Exception {
+    migrations.onCommand();
     if (isExact && !isNothingDue) {
       maybeFire(nextDeadline());
     }
@@ -170,6 +175,7 @@ final class Control implements MachineControl {
     if (version > supportedVersion()) {
       throw new UnsupportedVersionException(version, supportedVersion());
     }
+    migrations.requireDoneUpTo(version);
     appliedVersion = version;
     isNothingDue = false;
     settings.onVersion(version);
@@ -258,7 +264,12 @@ final class Control implements MachineControl {
 
   @Override
   public byte[] versionEntry(int version) {
-    return Operation.CODEC.encode(new Operation.Version(version));
+    return Operation.CODEC.encode(migrations.entry(version));
+  }
+
+  @Override
+  public Optional<MigrationControl> migrationControl() {
+    return Optional.of(migrations);
   }
 
   @Override

@@ -110,6 +110,18 @@ sealed interface Operation {
   /** Raises the application version. Needs feature level 2. */
   record Version(int version) implements Operation {}
 
+  /**
+   * Runs migrations and raises the application version, unless the group has refused more than
+   * {@code refusals} raises. {@code schema} is a hash of the steps. Needs feature level 4.
+   */
+  record Migrate(int version, long refusals, long schema, List<Migration> migrations)
+      implements Operation {
+    static final int KIND = 20;
+  }
+
+  /** States that the group has had no command. Needs feature level 4. */
+  record NewGroup() implements Operation {}
+
   /** Replaces the group's settings; null keeps the recorded shapes. Needs feature level 3. */
   record Settings(boolean isStrict, List<Long> schemaSteps, @Nullable Shapes shapes)
       implements Operation {}
@@ -233,6 +245,10 @@ sealed interface Operation {
       out.writeLong(skip.id().term());
       out.writeLong(skip.id().index());
       out.write(skip.entry());
+    } else if (operation instanceof Migrate raise) {
+      writeMigrate(raise, out);
+    } else if (operation instanceof NewGroup) {
+      out.writeByte(21);
     } else if (operation instanceof Version raise) {
       out.writeByte(11);
       out.writeInt(raise.version());
@@ -274,6 +290,9 @@ sealed interface Operation {
       case 9 -> new Fenced(in.readLong(), new Keyed(Encoding.readString(in), rest(in)));
       case 10, 15 -> new Time(in.readLong(), in.readLong(), kind == 15);
       case 11 -> new Version(in.readInt());
+      case Migrate.KIND ->
+          new Migrate(in.readInt(), in.readLong(), in.readLong(), readMigrations(in));
+      case 21 -> new NewGroup();
       case SETTINGS_KIND ->
           new Settings(
               in.readBoolean(), readLongs(in), in.available() > 0 ? Shapes.read(in) : null);
@@ -288,6 +307,33 @@ sealed interface Operation {
       case 17 -> new Level(in.readInt());
       default -> throw new IOException("unknown entry kind " + kind);
     };
+  }
+
+  private static void writeMigrate(Migrate raise, DataOutputStream out) throws IOException {
+    out.writeByte(Migrate.KIND);
+    out.writeInt(raise.version());
+    out.writeLong(raise.refusals());
+    out.writeLong(raise.schema());
+    for (Migration migration : raise.migrations()) {
+      out.writeInt(migration.version());
+      out.writeInt(migration.statements().size());
+      for (String statement : migration.statements()) {
+        Encoding.writeString(statement, out);
+      }
+    }
+  }
+
+  private static List<Migration> readMigrations(DataInputStream in) throws IOException {
+    List<Migration> migrations = new ArrayList<>();
+    while (in.available() > 0) {
+      int version = in.readInt();
+      List<String> statements = new ArrayList<>();
+      for (int left = Encoding.readCount(in); left > 0; left--) {
+        statements.add(Encoding.readString(in));
+      }
+      migrations.add(new Migration(version, statements, null));
+    }
+    return migrations;
   }
 
   private static List<Long> readLongs(DataInputStream in) throws IOException {

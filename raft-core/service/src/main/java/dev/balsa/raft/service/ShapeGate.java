@@ -99,6 +99,10 @@ final class ShapeGate {
     if (!settings.isNewGroup() || level == 1 || level == 2) {
       return CompletableFuture.completedFuture(true);
     }
+    return afterHeldEntries(node);
+  }
+
+  private static CompletableFuture<Boolean> afterHeldEntries(RaftNode<?> node) {
     return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Close(0)))
         .handle(
             (applied, failure) -> {
@@ -183,11 +187,19 @@ final class ShapeGate {
       }
       // This member may not have applied the raise yet.
       return node.readIndex()
+          .thenCompose(index -> afterFirstRaise(node).thenApply(done -> index))
           .thenCompose(
               index ->
                   node.applicationVersion() >= required
                       ? attempt.make(node)
                       : CompletableFuture.completedFuture(rejected(node, index)));
+    }
+
+    private static CompletableFuture<Boolean> afterFirstRaise(RaftNode<?> node) {
+      return node.machineControl().orElse(null) instanceof Control control
+              && control.migrations.awaitsFirstRaise()
+          ? afterHeldEntries(node)
+          : CompletableFuture.completedFuture(true);
     }
 
     private Applied<R> rejected(RaftNode<?> node, long index) {

@@ -66,6 +66,10 @@ final class Skips<R> implements EntrySkipper {
             throw new SessionTable.Undone(skipped);
           });
     }
+    if (operation instanceof Operation.Migrate raise) {
+      control.migrations.refuse(
+          raise.version(), "its migration has failed, and index " + index + " was skipped");
+    }
     if (operation instanceof Operation.Time time) {
       // The deadline is still due, and the next time entry would fail in the same way.
       long deadline = control.applyWithoutTimer(time);
@@ -128,6 +132,9 @@ final class Skips<R> implements EntrySkipper {
     Operation operation = decodeOrNull(entry);
     if (operation instanceof Operation.Time) {
       return "a time entry, which calls onTime";
+    }
+    if (operation instanceof Operation.Migrate raise) {
+      return "the migration to application version " + raise.version();
     }
     if (operation instanceof Operation.Command command) {
       try {

@@ -189,6 +189,10 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       checks.apply(found, index);
     } else if (operation instanceof Operation.Version raise) {
       control.apply(raise);
+    } else if (operation instanceof Operation.Migrate raise) {
+      control.migrations.apply(raise, index);
+    } else if (operation instanceof Operation.NewGroup) {
+      control.migrations.onNewGroup();
     } else if (operation instanceof Operation.Settings settings) {
       control.apply(settings);
     } else if (operation instanceof Operation.Level level) {
@@ -315,6 +319,32 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected List<Long> schemaFingerprints() {
     return List.of();
+  }
+
+  /**
+   * Throws {@link IllegalArgumentException} for a migration that this kind of machine cannot run,
+   * which refuses the start. The default accepts methods. A base class for a SQL database overrides
+   * this and {@link #runSqlMigrations}.
+   */
+  protected void checkMigration(Migration migration) {
+    if (!migration.statements().isEmpty()) {
+      throw new IllegalArgumentException(
+          "the migration to version %s is SQL, but %s has no SQL database; use Migration.of"
+              .formatted(migration.version(), getClass().getName()));
+    }
+  }
+
+  /**
+   * Runs the SQL of a raise, as the log has it, in one transaction, which it ends by calling {@code
+   * commit}. All earlier entries are committed.
+   *
+   * @throws RejectedException to refuse the raise, for a cause that is the same on every member,
+   *     after it has undone all changes
+   */
+  protected void runSqlMigrations(List<Migration> migrations, Migration.Action commit)
+      throws Exception {
+    throw new IOException(
+        "the log has a SQL migration; run the same kind of machine on all members");
   }
 
   private Applied<R> onUndecodable(long index, IOException cause) throws IOException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -20,5 +21,14 @@ public interface Versioned {
    */
   default int version() {
     return Control.of(this).appliedVersion;
+  }
+
+  /**
+   * The migrations, at most one for each version; none by default. Each runs when the group is
+   * raised to its version or past it, so until then this code must work with the old schema. A new
+   * group runs them before its first command. A constant; called on any thread.
+   */
+  default List<Migration> migrations() {
+    return List.of();
   }
 }

@@ -542,17 +542,33 @@ final class Administration {
           task.mayHaveEffect = true;
           task.then(
               cluster.node().raiseApplicationVersion(version),
-              raised ->
-                  task.await(
-                      Dispatcher.NO_SHARD,
-                      () ->
-                          catalog.shards.keySet().stream()
-                              .allMatch(
-                                  id ->
-                                      catalog.known(id).phase() == Phase.DELETED
-                                          || catalog.known(id).version() >= version
-                                          || cluster.isLost(id)),
-                      () -> task.result.complete(null)));
+              raised -> {
+                if (ShardMigration.failureOf(catalog.refusals, version) == null) {
+                  awaitVersion(task, version);
+                } else {
+                  propose(task, new Change.RepeatRaise(), none -> awaitVersion(task, version));
+                }
+              });
+        });
+  }
+
+  private void awaitVersion(Dispatcher.Task<@Nullable Void> task, int version) {
+    task.await(
+        Dispatcher.NO_SHARD,
+        () ->
+            catalog.shards.keySet().stream()
+                .allMatch(
+                    id ->
+                        catalog.known(id).phase() == Phase.DELETED
+                            || catalog.known(id).version() >= version
+                            || catalog.refusals.holds(id)
+                            || cluster.isLost(id)),
+        () -> {
+          RefusedException refused = ShardMigration.failureOf(catalog.refusals, version);
+          if (refused != null) {
+            throw refused;
+          }
+          task.result.complete(null);
         });
   }
 }

@@ -61,6 +61,12 @@ sealed interface Change {
   /** Turns off the automatic growth to three voters. Needs feature level 3. */
   record PinVoters() implements Change {}
 
+  /** A shard has refused the catalog's application version. Needs feature level 4. */
+  record RaiseRefused(long shard, RaiseRefusals.Entry refusal) implements Change {}
+
+  /** Lets the shards that have refused try again. Needs feature level 4. */
+  record RepeatRaise() implements Change {}
+
   /** A command that uses a shard's {@link Inventory}. Needs feature level 3. */
   sealed interface OfInventory extends Change {
     long shard();

@@ -185,6 +185,9 @@ record Cluster(
   private String problemOf(long id) {
     List<String> problems = new ArrayList<>(List.of(obstacleOf(id, catalog.known(id))));
     problems.remove("");
+    if (catalog.refusals.holds(id)) {
+      problems.add("it refused the last raise of the version: " + catalog.refusals.problemOf(id));
+    }
     unexpected(id)
         .forEach(
             each ->

@@ -72,6 +72,7 @@ record InventoryCommands(Catalog catalog) {
     Placement old = catalog.shards.containsKey(id) ? catalog.live(id) : null;
     List<Long> hosts = replicas.stream().sorted().toList();
     // The version is confirmed again, because this history may not have the last raise.
+    catalog.refusals = catalog.refusals.without(id, Integer.MAX_VALUE);
     catalog.put(
         id,
         new Placement(

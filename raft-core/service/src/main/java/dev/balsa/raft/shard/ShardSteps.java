@@ -105,8 +105,14 @@ final class ShardSteps {
     if (leads
         && !shard.isMoving()
         && (shard.phase() == Phase.CREATING
-            || shard.version() < cluster.node().applicationVersion())) {
-      return serve(status);
+            || (shard.version() < cluster.node().applicationVersion()
+                && !cluster.catalog().refusals.holds(id)))) {
+      ShardMigration migration = new ShardMigration(cluster, shard, node);
+      return migration.isServiceNew()
+          ? migration
+              .raiseNewService(cluster.catalog().supportedVersion())
+              .thenCompose(raised -> orDone(serve(status, migration)))
+          : serve(status, migration);
     }
     int wantedLevel = cluster.wantedLevel();
     if (leads && !shard.isMoving() && status.membership().featureLevel() < wantedLevel) {
@@ -150,8 +156,8 @@ final class ShardSteps {
         .findFirst();
   }
 
-  /** Raises the shard to the catalog's version. That needs no poll: every host has confirmed it. */
-  private @Nullable CompletableFuture<?> serve(Status status) {
+  /** Raises the shard to the catalog's version, which every host has confirmed. */
+  private @Nullable CompletableFuture<?> serve(Status status, ShardMigration migration) {
     List<Long> members = status.membership().members().stream().map(Member::id).toList();
     // No host would run the other members' replicas.
     if (shard.phase() == Phase.CREATING && !shard.replicas().containsAll(members)) {
@@ -169,7 +175,12 @@ final class ShardSteps {
                 .filter(each -> status.membership().member(each).memberId().incarnation() != 0)
                 .toList();
     int version = cluster.node().applicationVersion();
-    if (node.applicationVersion() >= version) {
+    // A shard that has data may refuse its migration, and then serves at the version that it has.
+    boolean isUnreported =
+        shard.phase() == Phase.CREATING
+            ? shard.isAdopted()
+            : shard.version() < node.applicationVersion();
+    if (node.applicationVersion() >= version || (isUnreported && migration.isNeededFor(version))) {
       if (shard.phase() == Phase.CREATING) {
         var unused = record(status); // If it is lost, InventorySteps repeats it.
       }
@@ -178,6 +189,9 @@ final class ShardSteps {
     }
     if (!Cluster.isCommitted(status)) {
       return null;
+    }
+    if (migration.isNeededFor(version)) {
+      return migration.next(version);
     }
     return status.membership().featureLevel() < MachineControl.FEATURE_LEVEL
         ? node.raiseFeatureLevelTo(MachineControl.FEATURE_LEVEL)
@@ -285,6 +299,10 @@ final class ShardSteps {
     return node.transferLeadership(0)
         .exceptionallyCompose(
             failure -> node.changeMembership(change.remove(host)).thenAccept(next -> {}));
+  }
+
+  private static CompletableFuture<?> orDone(@Nullable CompletableFuture<?> step) {
+    return step == null ? CompletableFuture.completedFuture(false) : step;
   }
 
   private static CompletableFuture<Boolean> onlyIf(

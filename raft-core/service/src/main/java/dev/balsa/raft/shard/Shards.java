@@ -20,6 +20,8 @@ import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -530,6 +532,10 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * Raises the application version of all shards, later ones included. Refused as {@link
    * RaftNode#raiseApplicationVersion} is, unless every host answers and {@linkplain
    * Builder#supportedVersion supports} it. Completes when every shard uses it.
+   *
+   * <p>Each shard runs the migrations by itself. If some refuse, the call fails with a {@link
+   * dev.balsa.raft.node.RefusedException} that names them, although the others have migrated. They
+   * keep their version until the call is repeated.
    */
   public CompletableFuture<@Nullable Void> raiseVersion(int version) {
     return administration.raiseVersion(version);
@@ -625,15 +631,15 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       }
       Cluster cluster = new Cluster(host, catalog, node, new Dispatcher(catalog, node));
       LocalReplicas<R, M> replicas =
-          new LocalReplicas<>(
-              cluster, id -> checked(machines.apply(id), catalog.supportedVersion()), onStart);
+          new LocalReplicas<>(cluster, id -> checked(machines.apply(id), catalog), onStart);
       ReplicaReconciler<R, M> reconciler = new ReplicaReconciler<>(cluster, replicas);
       cluster.dispatcher().start(List.of(reconciler, new HostSteps(cluster, clientAddress)));
       return new Shards<>(commands, cluster, replicas, reconciler);
     }
 
     /** A raise trusts the host's version, and would stop a machine that runs less. */
-    private M checked(M machine, int stated) {
+    private M checked(M machine, Catalog catalog) {
+      int stated = catalog.supportedVersion();
       int supported =
           machine
               .machineControl()
@@ -648,6 +654,12 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
             "Shards.Builder.supportedVersion is %s, but %s supports version %s; make them equal"
                 .formatted(stated, machine.getClass().getName(), supported));
       }
+      MigrationControl ofCatalog =
+          catalog.machineControl().flatMap(MachineControl::migrationControl).orElseThrow();
+      machine
+          .machineControl()
+          .flatMap(MachineControl::migrationControl)
+          .ifPresent(migrations -> migrations.runAsShardOf(ofCatalog));
       return machine;
     }
   }

@@ -16,9 +16,11 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -52,12 +54,18 @@ final class Deployment {
     final List<Integer> levels = new ArrayList<>();
     private final Release release;
     private boolean usesLevel;
+    private final Function<Service, List<Migration>> migrations;
+
+    Service(Release release) {
+      this(release, service -> List.of());
+    }
 
     @SuppressWarnings("unchecked")
-    Service(Release release) {
+    Service(Release release, Function<Service, List<Migration>> migrations) {
       super((Codec<Object>) release.commands(), Codec.STRING, Codec.STRING);
       this.commands = (Codec<Object>) release.commands();
       this.release = release;
+      this.migrations = migrations;
       try {
         control.load(table.rows); // reads the schema, as opening a database does
       } catch (IOException e) {
@@ -94,6 +102,11 @@ final class Deployment {
     public int supportedVersion() {
       return release.version();
     }
+
+    @Override
+    public List<Migration> migrations() {
+      return migrations.apply(this);
+    }
   }
 
   final MemoryNetwork network = MemoryNetwork.turnedByHand();
@@ -106,6 +119,14 @@ final class Deployment {
   int level = RaftHost.supportedFeatureLevel();
   long millis;
   boolean usesLevel;
+
+  /** Those of the machines that start from now on. */
+  Function<Service, List<Migration>> migrations = service -> List.of();
+
+  boolean appliesOnLoop;
+
+  /** A state machine may run the deployment, while its own thread stays blocked. */
+  private final Set<Agent> busy = new HashSet<>();
 
   /** Runs group 1 with the release everywhere, until it is idle. */
   static Deployment of(Release release) {
@@ -126,13 +147,15 @@ final class Deployment {
         RaftHost.manualBuilder(() -> millis * 1_000_000)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
-            .options(options -> options.strict(release.isStrict()).repair(true))
+            .options(
+                options ->
+                    options.strict(release.isStrict()).repair(true).applyOnLoop(appliesOnLoop))
             .build();
     hosts.put(id, host);
     try {
       host.group(2, new Total.InMemory(), FOUNDERS);
       if (hasService) {
-        machines.put(id, new Service(release));
+        machines.put(id, new Service(release, migrations));
         machines.get(id).usesLevel = usesLevel;
         nodes.put(id, host.group(1, machines.get(id), FOUNDERS));
       }
@@ -206,7 +229,10 @@ final class Deployment {
       work = network.deliverOne() ? 1 : 0;
       for (RaftHost host : hosts.values()) {
         for (Agent agent : host.agents()) {
-          work += agent.doWork();
+          if (busy.add(agent)) {
+            work += agent.doWork();
+            busy.remove(agent);
+          }
         }
       }
     }

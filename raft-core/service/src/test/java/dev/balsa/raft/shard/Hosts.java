@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -52,6 +53,7 @@ final class Hosts {
   LongConsumer beforeStart = id -> {};
 
   Members founders = Members.of("1=m1", "2=m2", "3=m3");
+  IntFunction<Leases> machines = Leases::new;
   boolean requiresAllFounders;
   int featureLevel = RaftHost.supportedFeatureLevel();
   private final Map<Long, Shards<Leases.Command, Long, Leases>> shards = new TreeMap<>();
@@ -104,7 +106,7 @@ final class Hosts {
                   Leases.COMMANDS,
                   shard -> {
                     beforeStart.accept(id);
-                    return new Leases(version);
+                    return machines.apply(version);
                   })
               .founders(founders)
               .supportedVersion(version)

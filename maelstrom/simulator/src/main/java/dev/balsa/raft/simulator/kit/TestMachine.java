@@ -13,6 +13,7 @@ import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
@@ -206,13 +207,41 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       throw new UncheckedIOException(e);
     }
     ManualHost runner = running().runner();
-    runner.runUntil(() -> failure != null || isReady(), runner::tick);
+    long refusals = migrations().refusals();
+    runner.runUntil(() -> failure != null || isReady(refusals), runner::tick);
     requireNoFailure();
   }
 
-  private boolean isReady() {
+  private boolean isReady(long refusalsAtStart) {
+    MigrationControl migrations = migrations();
+    if (migrations.awaitsFirstRaise() && migrations.refusals() > refusalsAtStart) {
+      throw new IllegalStateException("the new group cannot migrate: " + migrations.refusal());
+    }
     return node().readyTerm() != 0
+        && !migrations.awaitsFirstRaise()
         && node().status().membership().featureLevel() == RaftHost.supportedFeatureLevel();
+  }
+
+  private MigrationControl migrations() {
+    return node().machineControl().flatMap(MachineControl::migrationControl).orElseThrow();
+  }
+
+  /**
+   * Raises the application version, which runs the migrations up to it. A machine that has
+   * migrations starts at its highest version; to test one on existing data, start the older code,
+   * and {@linkplain #restart(Supplier) restart} with the newer.
+   *
+   * @throws dev.balsa.raft.node.RefusedException if the rows violate a migration's constraint
+   * @throws IllegalArgumentException if the machine does not support the version
+   */
+  public void raiseVersion(int version) {
+    int supported = node().machineControl().orElseThrow().supportedVersion();
+    if (version > supported) {
+      throw new IllegalArgumentException(
+          "the machine supports version %s, not %s; restart with newer code"
+              .formatted(supported, version));
+    }
+    await(node().raiseApplicationVersion(version));
   }
 
   /** As {@link #restart()}, with other code from now on, as in an upgrade or a rollback. */

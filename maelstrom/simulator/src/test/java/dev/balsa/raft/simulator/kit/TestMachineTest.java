@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.kit.Leases.Acquire;
 import dev.balsa.raft.simulator.kit.Leases.Command;
@@ -193,5 +196,56 @@ class TestMachineTest {
     test.close();
     assertThatThrownBy(() -> test.apply(PRINTER)).hasMessageContaining("closed");
     assertThatThrownBy(test::restart).hasMessageContaining("closed");
+  }
+
+  private static class Euros extends TypedStateMachine<Long, Long, Long> {
+    long total;
+
+    Euros() {
+      super(Codec.LONG, Codec.LONG, Codec.LONG);
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      total += amount;
+      return total;
+    }
+
+    @Override
+    protected Long state() {
+      return total;
+    }
+
+    @Override
+    protected void restoreState(Long state) {
+      total = state;
+    }
+  }
+
+  private static final class Cents extends Euros implements Versioned {
+    @Override
+    public int supportedVersion() {
+      return 2;
+    }
+
+    @Override
+    public List<Migration> migrations() {
+      return List.of(Migration.of(2, () -> total *= 100)); // from euros to cents
+    }
+  }
+
+  @Test
+  void aRaiseRunsTheMigrationOnce() {
+    try (var test = TestMachine.start(Codec.LONG, Euros::new)) {
+      test.apply(3L);
+      assertThatThrownBy(() -> test.raiseVersion(2)).hasMessageContaining("supports version 1");
+      test.restart(Cents::new);
+      test.raiseVersion(2);
+      test.restart();
+      assertThat(test.apply(1L)).isEqualTo(301);
+    }
+    try (var test = TestMachine.start(Codec.LONG, Cents::new)) {
+      assertThat(test.read(Cents::version)).isEqualTo(2);
+    }
   }
 }

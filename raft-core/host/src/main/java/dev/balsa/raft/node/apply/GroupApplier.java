@@ -25,6 +25,7 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.EntrySkipper;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.SkipId;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
@@ -304,12 +305,27 @@ public final class GroupApplier<R> {
       return false;
     }
     try {
-      return batch.size() > 0 && !health.hasFailed() && !isFenced() && machine.mayTakeLong(batch);
+      return batch.size() > 0
+          && !health.hasFailed()
+          && !isFenced()
+          && (machine.mayTakeLong(batch) || hasMigration(batch));
     } catch (Throwable e) {
       // To apply it will fail as well, and that is told. Were this to leave, nobody would end the
       // futures that wait for the batch.
       return false;
     }
+  }
+
+  /** On the loop's thread it would stop the heartbeats. */
+  private boolean hasMigration(CommandBatch<R> batch) {
+    MigrationControl migrations =
+        machine.machineControl().flatMap(MachineControl::migrationControl).orElse(null);
+    for (int i = 0; migrations != null && i < batch.size(); i++) {
+      if (migrations.isMigration(batch.commandNoCopy(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Applies these entries; {@code awaited} says who waits for which, null if nobody. */

@@ -37,6 +37,7 @@ public final class HostContext {
   public final LevelsInUse levels = new LevelsInUse();
   public final HostState state;
   public final Repairs repairs;
+  public final MigrationPause migrationPause;
 
   /** Bounds the unanswered requests of all groups. */
   public final RequestGate gate;
@@ -129,6 +130,7 @@ public final class HostContext {
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.requiresAllFounders = requiresAllFounders;
     this.machineRoot = machineRoot;
+    this.migrationPause = new MigrationPause(clock, options.requestTimeout());
     this.checkpointRate = new TransferRate(clock, options);
     this.clock = clock;
     this.storage = storage;

@@ -64,7 +64,11 @@ public final class SettingsRecorder implements GroupPart {
   private static final int MAX_PAUSE_TIMEOUTS = 64;
 
   /** What the recorder needs from the other parts of its group. */
-  public record Hooks(Runnable wake, Runnable releaseProposals, Consumer<Message> deliver) {}
+  public record Hooks(
+      Runnable wake,
+      Runnable releaseProposals,
+      Consumer<Message> deliver,
+      @Nullable FirstRaise firstRaise) {}
 
   private final HostContext context;
   private final GroupHandle group;
@@ -166,8 +170,12 @@ public final class SettingsRecorder implements GroupPart {
     return true;
   }
 
-  /** A command that came first would run without strict mode, and be replayed unchecked. */
   private boolean mustHold() {
+    return (hooks.firstRaise != null && hooks.firstRaise.holdsCommands()) || awaitsSettings();
+  }
+
+  /** A command that came first would run without strict mode, and be replayed unchecked. */
+  private boolean awaitsSettings() {
     if (!(isStarting || settings.isNewGroup()) || !settings.wantsChange(strict)) {
       return false;
     }

@@ -248,7 +248,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     return lag.ticks() >= 2 * electionTicks
         && group.ticks() - followedAt >= electionTicks
         && lag.isApplying()
-        && (lag.isStalled() || term.readyTerm() == 0);
+        && (lag.isStalled() || term.readyTerm() == 0)
+        // Every member runs a migration, and one that is done a little earlier is no faster.
+        && !context.migrationPause.isActive();
   }
 
   /** No member knows which other can, so leadership goes around in the order of the ids. */

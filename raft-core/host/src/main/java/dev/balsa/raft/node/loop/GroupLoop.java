@@ -20,9 +20,11 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.control.ApplyLag;
+import dev.balsa.raft.node.control.FirstRaise;
 import dev.balsa.raft.node.control.LevelRecorder;
 import dev.balsa.raft.node.control.MemberPolls;
 import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.control.MigrationPolls;
 import dev.balsa.raft.node.control.ReadClock;
 import dev.balsa.raft.node.control.SettingsRecorder;
 import dev.balsa.raft.node.control.ShapeChecks;
@@ -116,6 +118,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private final ApplyLag lag;
   private final GroupLeases leases;
   private final MemberPolls polls;
+  private final MigrationPolls migrationPolls;
   private final EntrySkips skips;
   private final StateChecks checks;
   private final OddReplicas odd;
@@ -203,8 +206,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     MachineControl.Settings settings =
         control == null ? null : control.settingsControl().orElse(null);
     ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
+    boolean mayMigrate = control != null && control.migrationControl().isPresent();
+    this.migrationPolls = mayMigrate ? new MigrationPolls(context, queries, control) : null;
+    FirstRaise firstRaise =
+        mayMigrate
+            ? new FirstRaise(context, this, core, migrationPolls, control, sleep::onActivity)
+            : null;
     SettingsRecorder.Hooks hooks =
-        new SettingsRecorder.Hooks(sleep::onActivity, clients::releaseProposals, this::deliver);
+        new SettingsRecorder.Hooks(
+            sleep::onActivity, clients::releaseProposals, this::deliver, firstRaise);
     this.stateReplacement =
         new StateReplacement(context, this, core, queries, snapshots, repair.state());
     this.recovery = new GroupRecovery(context, this, core, snapshots, odd, sleep::onActivity);
@@ -249,6 +259,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
             odd,
             sleep,
             shapes,
+            firstRaise,
             settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
             settings == null
                 ? null
@@ -308,6 +319,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Null unless the state machine is typed. */
   public MemberPolls polls() {
     return polls;
+  }
+
+  /** Null unless the state machine is typed. */
+  public MigrationPolls migrationPolls() {
+    return migrationPolls;
   }
 
   /** Null unless the state machine is typed. */

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.control;
+
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks a group's members which migrations they have up to a version, and answers them.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public final class MigrationPolls {
+  private static final int ANSWER_BYTES = Integer.BYTES + Long.BYTES;
+
+  public final MigrationControl migrations;
+  private final MachineControl control;
+  private final MemberQueries queries;
+  private final long self;
+
+  /** What a member's code has; see {@link MigrationControl#digest}. */
+  public record Answer(int supportedVersion, long digest) {
+    /** Null if the member has not answered. */
+    public static @Nullable Answer of(Poll<byte[]> poll, long member) {
+      byte[] bytes = poll.answers.get(member);
+      if (bytes == null || bytes.length != ANSWER_BYTES) {
+        return null;
+      }
+      ByteBuffer answer = ByteBuffer.wrap(bytes);
+      return new Answer(answer.getInt(), answer.getLong());
+    }
+
+    /** Whether this member has other migrations than one with that digest. */
+    public boolean differsFrom(long other) {
+      return digest != other
+          && digest != MigrationControl.IN_SHARDS
+          && other != MigrationControl.IN_SHARDS;
+    }
+  }
+
+  public MigrationPolls(HostContext context, MemberQueries queries, MachineControl control) {
+    this.migrations = control.migrationControl().orElseThrow();
+    this.control = control;
+    this.queries = queries;
+    this.self = context.identity.member().id();
+    migrations.observe(context.migrationPause::onRunning);
+    queries.answer(
+        MemberQueries.MIGRATIONS,
+        (from, version, reply) -> {
+          if (version.length == Integer.BYTES) {
+            reply.accept(answer(ByteBuffer.wrap(version).getInt()));
+          }
+        });
+  }
+
+  /** A poll that has only this member's answer so far, and must be closed. */
+  public Poll<byte[]> open(int version) {
+    byte[] question = ByteBuffer.allocate(Integer.BYTES).putInt(version).array();
+    Poll<byte[]> poll = queries.open(MemberQueries.MIGRATIONS, question);
+    poll.record(self, answer(version));
+    return poll;
+  }
+
+  private byte[] answer(int version) {
+    return ByteBuffer.allocate(ANSWER_BYTES)
+        .putInt(control.supportedVersion())
+        .putLong(migrations.digest(version))
+        .array();
+  }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.spi;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects the host to a typed state machine's migrations, which {@link
+ * MachineControl#versionEntry} puts into the log. The typed machines implement it.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+public interface MigrationControl {
+  /** The feature level that a raise with a migration needs. */
+  int FEATURE_LEVEL = 4;
+
+  /** The digest of code without migrations. */
+  long NONE = 0;
+
+  /** The digest of a catalog whose shards have migrations. Each shard compares its own. */
+  long IN_SHARDS = 1;
+
+  /** A hash of this code's schema steps and its migrations up to this version, or a constant. */
+  long digest(int version);
+
+  /** Whether a raise from the version in use to this one runs a migration of this code. */
+  boolean migratesTo(int version);
+
+  /** Whether this command may run a migration. */
+  boolean isMigration(byte[] command);
+
+  /** How many raises the group has refused. One that was made before the last refusal is void. */
+  long refusals();
+
+  /** Why the last raise was refused; null if none was, or the group has reached its version. */
+  @Nullable String refusal();
+
+  /** Whether this code has migrations, and the group is new and still at version 1. */
+  boolean awaitsFirstRaise();
+
+  /** The command after which {@link #awaitsFirstRaise} also survives a restart. */
+  byte[] newGroupEntry();
+
+  /** Sets what gets true before each migration and false after it, on the applying thread. */
+  void observe(Consumer<Boolean> isRunning);
+
+  /** Leaves all raises to a shard catalog, and lets it know of the migrations. Before the start. */
+  void runAsShardOf(MigrationControl catalog);
+}

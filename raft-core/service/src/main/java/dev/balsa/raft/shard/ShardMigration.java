@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The steps with which a shard's leader runs the migrations up to the catalog's version, or has
+ * their refusal recorded.
+ *
+ * <p><b>Threads.</b> Begun by a step of the {@link Dispatcher}, and continued on any thread.
+ */
+@NullMarked
+final class ShardMigration {
+  private static final int MAX_REASON_LENGTH = 500;
+  private static final int MAX_NAMED_SHARDS = 100;
+
+  private final Cluster cluster;
+  private final Placement shard;
+  private final RaftNode<?> node;
+  private final MachineControl control;
+  private final @Nullable MigrationControl migrations;
+  private final RaiseRefusals refusals;
+
+  ShardMigration(Cluster cluster, Placement shard, RaftNode<?> node) {
+    this.cluster = cluster;
+    this.shard = shard;
+    this.node = node;
+    this.control = node.machineControl().orElseThrow();
+    this.migrations = control.migrationControl().orElse(null);
+    this.refusals = cluster.catalog().refusals;
+  }
+
+  boolean isNeededFor(int version) {
+    return migrations != null && migrations.migratesTo(version);
+  }
+
+  /** Whether no shard has served yet, and the catalog is below a version that has a migration. */
+  boolean isServiceNew() {
+    int supported = cluster.catalog().supportedVersion();
+    return cluster.node().applicationVersion() < supported
+        && cluster.wantedLevel() >= MigrationControl.FEATURE_LEVEL
+        && isNeededFor(supported)
+        && cluster.catalog().shards.values().stream()
+            .allMatch(each -> each.phase() == Phase.CREATING && !each.isAdopted());
+  }
+
+  /** Raises the catalog to the highest version, up to this one, that all hosts support. */
+  CompletableFuture<Void> raiseNewService(int version) {
+    return cluster
+        .node()
+        .raiseApplicationVersion(version)
+        .exceptionallyCompose(
+            failure ->
+                RaftException.from(failure).code().equals(RefusedException.UNSUPPORTED_VERSION)
+                    ? raiseNewService(version - 1)
+                    : CompletableFuture.failedFuture(RaftException.from(failure)));
+  }
+
+  /** Null while the shard waits for the operator. */
+  @Nullable CompletableFuture<?> next(int version) {
+    int level = cluster.wantedLevel();
+    if (refusals.holds(node.group())) {
+      return null;
+    } else if (level < MigrationControl.FEATURE_LEVEL) {
+      throw new IllegalStateException(
+          "the migration to version %s needs feature level %s; raise the catalog's level"
+              .formatted(version, MigrationControl.FEATURE_LEVEL));
+    } else if (node.status().membership().featureLevel() < MigrationControl.FEATURE_LEVEL) {
+      return node.raiseFeatureLevelTo(level);
+    }
+    // The read waits for an attempt whose outcome was unknown.
+    return node.readIndex().thenCompose(index -> attemptOrReport(version));
+  }
+
+  private CompletableFuture<?> attemptOrReport(int version) {
+    MigrationControl machine = Objects.requireNonNull(migrations);
+    RaiseRefusals.Entry recorded = refusals.byShard().get(node.group());
+    String reason = machine.refusal();
+    if (reason != null && (recorded == null || recorded.count() != machine.refusals())) {
+      return report(version, RefusedException.MIGRATION_REFUSED, reason);
+    }
+    // A majority founds a new shard, so that cannot wait for the answers of all replicas.
+    if (shard.phase() == Phase.CREATING) {
+      return node.propose(control.versionEntry(version));
+    }
+    return node.raiseApplicationVersion(version)
+        .handle((done, failure) -> failure == null ? null : RaftException.from(failure))
+        .thenCompose(
+            failure -> {
+              if (failure == null || failure.code().equals(RefusedException.MIGRATION_REFUSED)) {
+                return CompletableFuture.completedFuture(true); // the next step reports it
+              } else if (failure instanceof RefusedException refused
+                  && refused.code().equals(RefusedException.MIGRATIONS_DIFFER)) {
+                return report(version, refused.code(), refused.refusal().detail());
+              }
+              return CompletableFuture.failedFuture(failure);
+            });
+  }
+
+  private CompletableFuture<Boolean> report(int version, String code, String reason) {
+    String line =
+        reason
+            .substring(0, Math.min(reason.length(), MAX_REASON_LENGTH))
+            .replaceAll("[\\p{Cc}\\p{Cs}]", " ");
+    long count = Objects.requireNonNull(migrations).refusals();
+    RaiseRefusals.Entry entry =
+        new RaiseRefusals.Entry(refusals.round(), version, count, code, line);
+    return cluster.report(new Change.RaiseRefused(node.group(), entry)).thenApply(done -> true);
+  }
+
+  /** The failure of the operator's call; null if no shard has refused. */
+  static @Nullable RefusedException failureOf(RaiseRefusals refusals, int version) {
+    List<Long> ids = refusals.byShard().keySet().stream().filter(refusals::holds).sorted().toList();
+    if (ids.isEmpty()) {
+      return null;
+    }
+    RaiseRefusals.Entry first = Objects.requireNonNull(refusals.byShard().get(ids.get(0)));
+    String detail =
+        "shards %s%s refused application version %s and are unchanged; all others use it. Correct the cause, and repeat the call. Shard %s: %s"
+            .formatted(
+                ids.subList(0, Math.min(ids.size(), MAX_NAMED_SHARDS)),
+                ids.size() > MAX_NAMED_SHARDS ? " and more, " + ids.size() + " in all," : "",
+                version,
+                ids.get(0),
+                first.reason());
+    return new RefusedException(
+        new Refusal(Refusal.Reason.INVALID_CHANGE, 0, detail), first.code());
+  }
+}
