@@ -145,7 +145,7 @@ record Columns(ResultSet row, ZoneId zone) {
     OffsetDateTime time;
     if (stored instanceof Double day && day >= 0 && day < JULIAN_DAY_OF_10000) {
       time = at(Math.round((day - JULIAN_DAY_OF_1970) * 86_400_000)); // from julianday()
-    } else if (isCount(stored)) {
+    } else if (stored instanceof Number || (type == Timestamp.class && isCount(stored))) {
       time = at(decimal(stored).longValue());
     } else if (stored instanceof String text) {
       time = parse(text, zone);

@@ -79,6 +79,9 @@ final class GuardedRow implements InvocationHandler {
 
   private @Nullable Object readExactly(Method getter, Object[] arguments) throws SQLException {
     Object option = arguments.length > 1 ? arguments[1] : null;
+    if (option instanceof Integer) {
+      return Columns.UNKNOWN; // the scale of getBigDecimal
+    }
     ZoneId zone = isStrict ? ZoneOffset.UTC : ZoneId.systemDefault();
     if (option instanceof Calendar calendar) {
       zone = calendar.getTimeZone().toZoneId();
