@@ -230,6 +230,7 @@ public final class Checkers implements Checker {
     durability.onRoleChanged(member, before, now);
     stability.onRoleChanged(member, before, now);
     replication.onRoleChanged(member, before, now);
+    appends.onRoleChanged(member, before, now);
   }
 
   @Override

@@ -2,6 +2,8 @@
 package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.model.Persist;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.trace.TraceEvent;
 
 /**
  * Leader Append-Only: a leader never overwrites or deletes an entry of its log; it only appends
@@ -15,8 +17,18 @@ public final class LeaderAppendOnly implements Checker {
   /** By member: the latest term in which it led, and the end of its log when last seen leading. */
   private final PerMember<Reign> reigns = new PerMember<>();
 
+  /** By member: the end of its log when it was last elected. */
+  private final PerMember<Long> electedWith = new PerMember<>();
+
   public LeaderAppendOnly(Verdict verdict) {
     this.verdict = verdict;
+  }
+
+  @Override
+  public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
+    if (now.role() == RoleType.LEADER) {
+      electedWith.put(member, before.lastIndex());
+    }
   }
 
   @Override
@@ -49,10 +61,14 @@ public final class LeaderAppendOnly implements Checker {
     }
     MemberLog log = member.submitted();
     long term = persist.hardState() == null ? log.hardState().term() : persist.hardState().term();
-    boolean cuts =
-        persist.reset() != null
-            || (!persist.entries().isEmpty()
-                && persist.entries().get(0).index() <= log.lastIndex());
+    long first = persist.entries().isEmpty() ? Long.MAX_VALUE : persist.entries().get(0).index();
+    // A follower that gives up an uncommitted founding truncates its log in memory only. If it is
+    // elected next, its first write replaces entries that it did not have as the leader.
+    boolean replacesDropped =
+        Long.valueOf(first - 1).equals(electedWith.get(member))
+            && first <= log.lastIndex()
+            && log.idAt(log.lastIndex()).term() < term;
+    boolean cuts = persist.reset() != null || (first <= log.lastIndex() && !replacesDropped);
     if (term == reign.term && cuts) {
       verdict.violated(
           Property.LEADER_APPEND_ONLY, member + " overwrote its log while it led term " + term);

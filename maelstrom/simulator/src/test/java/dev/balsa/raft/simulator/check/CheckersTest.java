@@ -175,6 +175,23 @@ class CheckersTest {
   }
 
   @Test
+  void aLeaderMayReplaceOnDiskOnlyWhatItDroppedBeforeItsElection() {
+    write(one, new HardState(1, 1, 0), entry(1, 1, "a"));
+    LeaderAppendOnly checker = new LeaderAppendOnly(checkers.verdict());
+    NodeView emptyLog = new NodeView();
+    TraceEvent.RoleChanged elected = new TraceEvent.RoleChanged(2, 1, RoleType.LEADER, 1);
+    checker.onRoleChanged(one, emptyLog, elected);
+    emptyLog.on(elected);
+    checker.onTurn(one, emptyLog);
+
+    checker.onWrite(one, persist(new HardState(2, 1, 0), entry(2, 1, "b")));
+    write(one, new HardState(2, 1, 0), entry(2, 1, "b"));
+    expectNothing();
+    checker.onWrite(one, persist(null, entry(2, 1, "c")));
+    expect(Property.LEADER_APPEND_ONLY);
+  }
+
+  @Test
   void leaderAppendOnlyInMemory() {
     write(one, new HardState(1, 1, 0), entry(1, 1, "a"), entry(1, 2, "b"));
     status(one, RoleType.LEADER, 1, 0, 0);
