@@ -2,7 +2,7 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.checker.Model;
-import dev.balsa.raft.simulator.check.Rejection;
+import dev.balsa.raft.simulator.client.Rejection;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;

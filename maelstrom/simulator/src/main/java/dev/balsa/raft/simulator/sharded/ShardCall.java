@@ -3,8 +3,8 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.service.TypedMachine;
-import dev.balsa.raft.simulator.check.Rejection;
 import dev.balsa.raft.simulator.client.Operation;
+import dev.balsa.raft.simulator.client.Rejection;
 import dev.balsa.raft.simulator.client.Requests;
 import dev.balsa.raft.simulator.client.Requests.Reply;
 import dev.balsa.raft.simulator.time.SeededRandom;

@@ -6,7 +6,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.check.Rejection;
+import dev.balsa.raft.simulator.client.Rejection;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;

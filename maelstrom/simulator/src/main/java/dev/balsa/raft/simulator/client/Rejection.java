@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.simulator.check;
+package dev.balsa.raft.simulator.client;
 
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.RejectedException.Reason;
