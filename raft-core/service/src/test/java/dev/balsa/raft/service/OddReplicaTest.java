@@ -191,6 +191,23 @@ class OddReplicaTest {
   }
 
   @Test
+  void oddReplicaIsTheSourceOfARecoveryOnlyIfItIsNamed() {
+    start(true);
+    check();
+    group.run(Duration.ofSeconds(3));
+    group.crash(2);
+    group.crash(3);
+    group.run(Duration.ofSeconds(5));
+
+    assertThat(group.failureOf(group.host(1).planRecovery(1, 0))).hasMessageContaining("is odd");
+
+    group.await(group.host(1).recover(group.await(group.host(1).planRecovery(1, 1))));
+    group.start(2);
+    group.runUntil(() -> installsOn(2) > 0);
+    assertThat(totalOn(2)).isEqualTo(999);
+  }
+
+  @Test
   void stateIsNotDiscardedIfOnlyTheOddReplicaCouldSupplyOne() {
     start(true);
     check();
