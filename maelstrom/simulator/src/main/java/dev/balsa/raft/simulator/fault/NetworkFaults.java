@@ -19,14 +19,10 @@ public final class NetworkFaults {
 
   // ---------------------------------------------------------------- single messages
 
-  private static Runnable change(Cluster<?> world, UnaryOperator<Conditions> to, Part part) {
-    world.network().become(to.apply(world.network().conditions()));
-    return () -> world.network().become(part.mended(world.network().conditions()));
-  }
-
-  /** Takes back one thing of all that is wrong. */
-  private interface Part {
-    Conditions mended(Conditions now);
+  private static Runnable change(
+      Cluster<?> world, UnaryOperator<Conditions> begin, UnaryOperator<Conditions> end) {
+    world.network().become(begin.apply(world.network().conditions()));
+    return () -> world.network().become(end.apply(world.network().conditions()));
   }
 
   public static Runnable delay(Cluster<?> world, SeededRandom chance) {
@@ -146,30 +142,6 @@ public final class NetworkFaults {
 
   // ---------------------------------------------------------------- partitions
 
-  /** Cuts wires, and mends those that it has cut. */
-  private static final class Cuts {
-    private final Cluster<?> world;
-    private final List<long[]> wires = new ArrayList<>();
-
-    Cuts(Cluster<?> world) {
-      this.world = world;
-    }
-
-    /** One way. */
-    public Cuts cut(Machine from, Machine to) {
-      if (from != to) {
-        world.network().cut(from.id(), to.id());
-        wires.add(new long[] {from.id(), to.id()});
-      }
-      return this;
-    }
-
-    void mend() {
-      wires.forEach(wire -> world.mend(wire[0], wire[1]));
-      wires.clear();
-    }
-  }
-
   /** Whether messages between these two, by their places in a row, get through. */
   private interface Layout {
     boolean connects(int one, int other);
@@ -183,15 +155,19 @@ public final class NetworkFaults {
   /** Messages get through where this says so, and nowhere else. */
   public static <M extends Machine> Runnable allow(
       Cluster<? extends M> world, BiPredicate<M, M> connects) {
-    Cuts cuts = new Cuts(world);
+    List<Runnable> mends = new ArrayList<>();
     for (M one : world.members()) {
       for (M other : world.members()) {
-        if (!connects.test(one, other)) {
-          cuts.cut(one, other);
+        if (!connects.test(one, other) && one != other) {
+          world.network().cut(one.id(), other.id());
+          mends.add(() -> world.mend(one.id(), other.id()));
         }
       }
     }
-    return cuts::mend;
+    return () -> {
+      mends.forEach(Runnable::run);
+      mends.clear();
+    };
   }
 
   /** One member, often the leader, hears nobody and is heard by nobody. */
@@ -200,14 +176,12 @@ public final class NetworkFaults {
   }
 
   public static Runnable isolate(Cluster<?> world, Machine one) {
-    Cuts cuts = new Cuts(world);
-    world.members().forEach(other -> cuts.cut(one, other).cut(other, one));
-    return cuts::mend;
+    return allow(world, (from, to) -> from != one && to != one);
   }
 
   /** Nothing gets from one to the other. */
   public static Runnable cut(Cluster<?> world, Machine from, Machine to) {
-    return new Cuts(world).cut(from, to)::mend;
+    return allow(world, (one, other) -> one != from || other != to);
   }
 
   /** One member sends and hears nothing. */
@@ -216,9 +190,7 @@ public final class NetworkFaults {
   }
 
   public static Runnable deafen(Cluster<?> world, Machine one) {
-    Cuts cuts = new Cuts(world);
-    world.members().forEach(other -> cuts.cut(other, one));
-    return cuts::mend;
+    return allow(world, (from, to) -> to != one);
   }
 
   /** One member hears and is not heard. */
@@ -227,9 +199,7 @@ public final class NetworkFaults {
   }
 
   public static Runnable mute(Cluster<?> world, Machine one) {
-    Cuts cuts = new Cuts(world);
-    world.members().forEach(other -> cuts.cut(one, other));
-    return cuts::mend;
+    return allow(world, (from, to) -> from != one);
   }
 
   public static Runnable halves(Cluster<?> world, SeededRandom chance) {
