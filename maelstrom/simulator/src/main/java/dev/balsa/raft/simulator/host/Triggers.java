@@ -66,7 +66,8 @@ public final class Triggers {
     if (member == 0 || listeners.isEmpty()) {
       return;
     }
-    if (detail instanceof Message message) {
+    if (detail instanceof Trace.InGroup sent) {
+      Message message = sent.message();
       reach(what + " " + message.getClass().getSimpleName() + kindOf(message), member, null);
     } else {
       reach(detail instanceof Trace.Marked marked ? marked.mark() : what, member, null);
