@@ -462,8 +462,14 @@ public final class AdminTool {
     Calls calls = connect(0);
     terminal.confirm("raises the application version to " + version + ", which cannot be undone");
     // Migrations can take long.
-    calls.onAnyUntimed(
-        stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()));
+    calls.watch(
+        0,
+        stub -> stub.raiseVersion(VersionRequest.newBuilder().setVersion(version).build()),
+        placement ->
+            placement.getShardsList().stream()
+                .filter(shard -> shard.getApplicationVersion() < version)
+                .filter(shard -> !shard.getProblem().isEmpty())
+                .forEach(shard -> terminal.progress("shard " + shard.getId(), shard.getProblem())));
     terminal.done("the application version is " + version);
   }
 }

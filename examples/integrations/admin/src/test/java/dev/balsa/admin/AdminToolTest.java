@@ -9,6 +9,8 @@ import dev.balsa.raft.netty.tls.Certificates;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.Authorizer;
@@ -88,6 +90,45 @@ class AdminToolTest {
     return JsonParser.parseString(run(0, command + " --json")).getAsJsonArray().asList().stream()
         .map(row -> row.getAsJsonObject().get(name).toString().replace("\"", ""))
         .toList();
+  }
+
+  /** Stands for a SQL machine whose migration refuses a negative total. */
+  private static final class Migrating extends TestCluster.Total {
+    @Override
+    public List<Migration> migrations() {
+      return List.of(Migration.sql(2, "add a check"));
+    }
+
+    @Override
+    protected void checkMigration(Migration migration) {}
+
+    @Override
+    protected void runSqlMigrations(List<Migration> migrations, Migration.Action commit)
+        throws Exception {
+      if (total < 0) {
+        throw RejectedException.ofConstraint("not_negative", "");
+      }
+      commit.run();
+    }
+  }
+
+  @Test
+  void namesTheShardsThatRefuseAMigration() throws Exception {
+    cluster.start(directory, 1, true, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    options = List.of("--endpoints", cluster.host(1).address);
+    run(0, "create 7 --hosts 1");
+    run(0, "create 8 --hosts 1");
+    cluster.host(1).shards.client(7).proposeOnce("a", -1L).get();
+    cluster.host(1).stop();
+    cluster.shardMachines = Migrating::new;
+    cluster.restart(1);
+
+    fails(1, "raise-version 2 --yes", "shards [7] refused application version 2");
+    assertThat(errors).contains("not_negative");
+    assertThat(column("shards", "version")).containsExactly("1", "2");
+    cluster.host(1).shards.client(7).proposeOnce("b", 1L).get();
+    run(0, "raise-version 2 --yes");
+    assertThat(column("shards", "version")).containsExactly("2", "2");
   }
 
   @Test

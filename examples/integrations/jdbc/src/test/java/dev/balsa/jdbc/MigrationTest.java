@@ -14,6 +14,7 @@ import dev.balsa.raft.simulator.kit.TestMachine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +133,24 @@ class MigrationTest {
     test = TestMachine.start(Codec.STRING, code(migration));
     test.apply("INSERT INTO notes (id) VALUES (3)");
     assertThat(rows("SELECT made FROM notes")).hasSize(3).allMatch(t -> t.startsWith("2030-01-01"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "h2"})
+  void aRefusalKeepsTheCommandsAroundItInItsBatch(String kind) {
+    startWithRows(kind);
+    test.restart(code(Migration.sql(2, "DELETE FROM users WHERE id = 3", UNIQUE)));
+    test.apply("INSERT INTO teams VALUES (2)");
+    var before = test.client().propose("INSERT INTO teams VALUES (3)");
+    var raise = test.node().propose(test.node().machineControl().orElseThrow().versionEntry(2));
+    var after = test.client().propose("INSERT INTO teams VALUES (4)");
+    test.await(CompletableFuture.allOf(before, raise, after));
+    assertThat(raise.join().index()).isBetween(before.join().index(), after.join().index());
+
+    test.restart();
+    assertThat(test.node().applicationVersion()).isEqualTo(1);
+    assertThat(rows("SELECT id FROM teams ORDER BY id")).containsExactly("1", "2", "3", "4");
+    assertThat(rows("SELECT id FROM users")).hasSize(3);
   }
 
   @Test

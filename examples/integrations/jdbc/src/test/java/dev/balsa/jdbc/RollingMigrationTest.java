@@ -21,11 +21,10 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -223,9 +222,7 @@ class RollingMigrationTest {
 
   private String address(int id) throws IOException {
     if (!addresses.containsKey(id)) {
-      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        addresses.put(id, "127.0.0.1:" + free.getLocalPort());
-      }
+      addresses.put(id, FreePorts.address());
     }
     return addresses.get(id);
   }

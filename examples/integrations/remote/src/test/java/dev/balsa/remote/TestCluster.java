@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** Hosts on real sockets and disks that keep a total, in one group or in shards. */
@@ -29,7 +30,7 @@ public final class TestCluster implements AutoCloseable {
   public static final Protocol<Long, Long, String, Long> PROTOCOL =
       new Protocol<>(Codec.LONG, Codec.LONG, Codec.STRING, Codec.LONG);
 
-  public static final class Total extends TypedStateMachine<Long, Long, Long>
+  public static class Total extends TypedStateMachine<Long, Long, Long>
       implements Versioned, Checked {
     public volatile long total;
     public volatile Runnable onApply = () -> {};
@@ -113,6 +114,7 @@ public final class TestCluster implements AutoCloseable {
 
   private final List<Host> hosts = new ArrayList<>();
   public boolean isPreset;
+  public Supplier<Total> shardMachines = Total::new;
   public Consumer<Members> beforeStart = founders -> {};
   private Path directory;
   private boolean isSharded;
@@ -171,7 +173,7 @@ public final class TestCluster implements AutoCloseable {
             .start();
     if (isSharded) {
       it.shards =
-          Shards.on(it.host, Codec.LONG, shard -> new Total())
+          Shards.on(it.host, Codec.LONG, shard -> shardMachines.get())
               .supportedVersion(2)
               .clientAddress(it.address)
               .start();

@@ -3,14 +3,19 @@ package dev.balsa.examples.jobs;
 
 import dev.balsa.jdbc.JdbcMachine;
 import dev.balsa.jdbc.SqlDatabase;
+import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.Timed;
+import dev.balsa.raft.service.Versioned;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** One shard's jobs, in SQLite. */
 @NullMarked
-final class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements Timed {
+final class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements Timed, Versioned {
+  static final int VERSION = 2;
+
   JobQueue() {
     super(
         SqlDatabase.sqlite(),
@@ -18,6 +23,22 @@ final class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements T
         Jobs.PROTOCOL.results(),
         "CREATE TABLE jobs (id INTEGER PRIMARY KEY, payload TEXT, state TEXT, attempt, ends)",
         "CREATE INDEX by_state ON jobs (state, ends, id)");
+  }
+
+  @Override
+  public int supportedVersion() {
+    return VERSION;
+  }
+
+  /** Version 2 keeps the number of completed jobs, which version 1 has to count. */
+  @Override
+  public List<Migration> migrations() {
+    return List.of(
+        Migration.sql(
+            2,
+            "CREATE TABLE done AS SELECT COUNT(*) AS total FROM jobs WHERE state = 'DONE'",
+            "CREATE TRIGGER on_done AFTER UPDATE OF state ON jobs WHEN new.state = 'DONE'"
+                + " BEGIN UPDATE done SET total = total + 1; END"));
   }
 
   @Override
@@ -57,6 +78,9 @@ final class JobQueue extends JdbcMachine<Jobs.Command, Jobs.Result> implements T
   }
 
   long count(Jobs.State state) {
+    if (state == Jobs.State.DONE && version() >= 2) {
+      return query("SELECT total FROM done", row -> row.getLong(1)).get(0);
+    }
     return query("SELECT COUNT(*) FROM jobs WHERE state = ?", row -> row.getLong(1), state).get(0);
   }
 }

@@ -17,6 +17,7 @@ public class JobsApplication {
 
   @Bean
   ShardedService<Jobs.Command, Jobs.Result, JobQueue> jobs() {
-    return ShardedService.of(Jobs.PROTOCOL, shard -> new JobQueue(), JobQueue::count);
+    return ShardedService.of(Jobs.PROTOCOL, shard -> new JobQueue(), JobQueue::count)
+        .with(shards -> shards.supportedVersion(JobQueue.VERSION));
   }
 }

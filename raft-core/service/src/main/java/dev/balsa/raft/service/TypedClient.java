@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
 import dev.balsa.raft.service.shape.Shape;
 import java.io.IOException;
@@ -149,7 +150,7 @@ public final class TypedClient<C, R> {
         command,
         retryTime,
         Route::current,
-        (payload, first) -> new KeyedAttempt<>(new Operation.Keyed(key, payload), owner, first));
+        (payload, first) -> new Attempts.Keyed<>(new Operation.Keyed(key, payload), owner, first));
   }
 
   /**
@@ -197,7 +198,7 @@ public final class TypedClient<C, R> {
    */
   public CompletableFuture<@Nullable Void> changeLimits(SessionLimits limits) {
     return this.<@Nullable Void>call(
-        first -> new LimitsAttempt<>(Objects.requireNonNull(limits, "the limits are null")),
+        first -> new Attempts.Limits<>(Objects.requireNonNull(limits, "the limits are null")),
         Duration.ZERO,
         Route::current,
         applied -> null);

@@ -19,6 +19,8 @@ import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.Machines;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
@@ -257,9 +259,21 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   }
 
   /**
-   * Whether the cluster rightly waits for every founder. The preset does until it has its level.
+   * Whether the cluster rightly waits for every founder. The preset does until it has its level,
+   * and a machine with migrations until it has its application version.
    */
   public boolean needsAllFounders() {
+    List<MachineControl> controls =
+        members.stream()
+            .filter(SimulatedMember::isUp)
+            .flatMap(member -> member.machine().machineControl().stream())
+            .toList();
+    if (controls.stream().allMatch(control -> control.version() == 1)
+        && controls.stream()
+            .flatMap(control -> control.migrationControl().stream())
+            .anyMatch(MigrationControl::awaitsFirstRaise)) {
+      return true;
+    }
     return options().strict()
         ? checkers.configurations().committed().featureLevel() == 0
         : has(Feature.ALL_FOUNDERS) && checkers.committed().highestCommit() == 0;

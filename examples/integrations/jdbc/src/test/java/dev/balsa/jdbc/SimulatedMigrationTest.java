@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
+import dev.balsa.raft.service.Versioned;
+import dev.balsa.raft.simulator.Call;
+import dev.balsa.raft.simulator.Chance;
+import dev.balsa.raft.simulator.Faults;
+import dev.balsa.raft.simulator.Service;
+import dev.balsa.raft.simulator.ShardedService;
+import dev.balsa.raft.simulator.ShardedSimulation;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationReport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A SQLite machine with a migration, under faults. Run more seeds with -Dseeds=N. */
+@Tag("slow")
+class SimulatedMigrationTest {
+  private static final int SEEDS = Integer.getInteger("seeds", 1);
+
+  /** Version 2 counts in cents, so every result shows whether the migration has run once. */
+  private static final class Balance extends JdbcMachine<Long, Long> implements Versioned {
+    private final int supported;
+
+    Balance(int supported) {
+      super(
+          SqlDatabase.sqlite(),
+          Codec.LONG,
+          Codec.LONG,
+          "CREATE TABLE balance (amount INTEGER)",
+          "INSERT INTO balance VALUES (1)");
+      this.supported = supported;
+    }
+
+    @Override
+    public int supportedVersion() {
+      return supported;
+    }
+
+    @Override
+    public List<Migration> migrations() {
+      Migration toCents =
+          Migration.sql(
+              2,
+              "CREATE TABLE cents (amount INTEGER NOT NULL)",
+              "INSERT INTO cents SELECT amount * 100 FROM balance",
+              "DROP TABLE balance");
+      return supported == 1 ? List.of() : List.of(toCents);
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      update("UPDATE " + table() + " SET amount = amount + ?", amount);
+      return amount();
+    }
+
+    long amount() {
+      return query("SELECT amount FROM " + table(), row -> row.getLong(1)).get(0);
+    }
+
+    private String table() {
+      return version() >= 2 ? "cents" : "balance";
+    }
+  }
+
+  private record State(long amount, int version) {}
+
+  /** The command 0 is a read. */
+  private record Balances(int supported) implements ShardedService<Long, Long, Balance> {
+    @Override
+    public Codec<Long> commands() {
+      return Codec.LONG;
+    }
+
+    @Override
+    public Balance machine(long shard) {
+      return new Balance(supported);
+    }
+
+    @Override
+    public Long command(Chance chance, long shard) {
+      return chance.between(0, 3);
+    }
+
+    @Override
+    public Optional<Function<Balance, Long>> query(Long command) {
+      return command == 0 ? Optional.of(Balance::amount) : Optional.empty();
+    }
+
+    @Override
+    public Model<State, Input<Long>, Long> model() {
+      return Model.of(
+          new State(1, 1),
+          (state, input) -> {
+            long next =
+                state.amount * (input.version() > state.version ? 100 : 1) + input.command();
+            return new Model.Step<>(new State(next, input.version()), next);
+          });
+    }
+
+    @Override
+    public String describeState(Balance machine) {
+      return machine.describeState();
+    }
+  }
+
+  @Test
+  void aRollingUpgradeMigratesEachShardOnce() {
+    SimulationReport report =
+        ShardedSimulation.of(new Balances(2))
+            .upgradeFrom(new Balances(1))
+            .preset()
+            .duration(Duration.ofSeconds(8))
+            .seeds(SEEDS)
+            .check();
+    assertThat(report.faults()).containsKey("raise");
+    assertThat(report.acknowledged()).isPositive();
+  }
+
+  /** Its model begins in cents. */
+  private static final class NewBalance implements Service<Balance, Applied<Long>, Long, Long> {
+    @Override
+    public Balance machine() {
+      return new Balance(2);
+    }
+
+    @Override
+    public Call<Balance, Applied<Long>, Long, Long> call(Chance chance, long client, long number) {
+      return Call.inSession(1L, Codec.LONG, 1L, amount -> amount);
+    }
+
+    @Override
+    public Model<Long, Long, Long> model() {
+      return Model.of(100L, (cents, added) -> new Model.Step<>(cents + added, cents + added));
+    }
+
+    @Override
+    public String describeState(Balance machine) {
+      return machine.describeState();
+    }
+  }
+
+  @Test
+  void aNewGroupMigratesBeforeItsFirstCommand() {
+    SimulationReport report =
+        Simulation.of(new NewBalance())
+            .members(3)
+            .preset()
+            .faults(Faults.swarm())
+            .duration(Duration.ofSeconds(5))
+            .seeds(2 * SEEDS)
+            .check();
+    assertThat(report.acknowledged()).isPositive();
+  }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The attempts of calls whose entry depends on the group's feature level.
+ *
+ * <p><b>Threads.</b> As {@link Call}.
+ */
+@NullMarked
+final class Attempts {
+  private Attempts() {}
+
+  /**
+   * The attempts of one {@link TypedClient#proposeOnce} call. Each carries a fence, so that the
+   * table rejects it if its key may have expired during the call. The first needs one too: it can
+   * be delayed until a retry has run and its key has expired.
+   *
+   * @param <R> the type of the results
+   */
+  static final class Keyed<R> implements Call.Attempt<R> {
+    private final Operation.Keyed command;
+    private final Session.@Nullable Owner owner;
+    private final NanoClock clock;
+    private final long startNanos;
+
+    /** No attempt of this call is applied at or below this index. */
+    private long fence;
+
+    private boolean omitsFence;
+
+    Keyed(Operation.Keyed command, Session.@Nullable Owner owner, RaftNode<Applied<R>> first) {
+      Encoding.bytes(out -> Encoding.writeString(command.key(), out)); // throws for a malformed key
+      this.command = command;
+      this.owner = owner;
+      this.clock = first.clock();
+      this.startNanos = clock.nanoTime();
+      this.fence = first.status().hardState().commit();
+    }
+
+    @Override
+    public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+      Operation operation;
+      if (Operation.hasLevelTwo(node.status())) {
+        operation = new Operation.Fenced(fence, command);
+      } else {
+        operation = omitsFence ? command : new Operation.Retry(fence, command);
+      }
+      if (owner != null && Operation.hasLevel(node.status(), 3)) {
+        operation = Operation.owned(owner, operation);
+      }
+      omitsFence = false;
+      return node.proposeNoCopy(Operation.CODEC.encode(operation));
+    }
+
+    /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */
+    @Override
+    public boolean renew(RejectedException rejection, long index, boolean maybeApplied) {
+      if (rejection.reason() != RejectedException.Reason.SESSION_EXPIRED) {
+        return false;
+      }
+      // An earlier attempt may be among the expired keys. This check does not depend on a clock.
+      if (maybeApplied && rejection.expiredKeyIndex > fence) {
+        return false;
+      }
+      // So may the key of another call, which this one repeats.
+      if (TimeUnit.NANOSECONDS.toMillis(clock.nanoTime() - startNanos) >= rejection.renewMillis) {
+        return false;
+      }
+      // Below feature level 2, no fence passes a table that was bootstrapped from a longer log.
+      omitsFence = rejection.expiredKeyIndex > index;
+      fence = index;
+      return true;
+    }
+  }
+
+  /**
+   * Proposes new limits in the entry kind that the group's feature level allows. A member that lags
+   * or has just restarted may not know the level, so it catches up before it chooses the old kind.
+   *
+   * @param <R> the type of the results
+   */
+  static final class Limits<R> implements Call.Attempt<R> {
+    /** More than one read is needed only while a configuration is uncommitted. */
+    private static final int MAX_READS = 250;
+
+    private static final Duration PAUSE = Duration.ofMillis(20);
+
+    private final SessionLimits limits;
+
+    Limits(SessionLimits limits) {
+      this.limits = limits;
+    }
+
+    @Override
+    public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+      return make(node, 0);
+    }
+
+    private CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node, int reads) {
+      Status status = node.status();
+      if (Operation.hasLevelTwo(status)) {
+        return node.proposeNoCopy(Operation.CODEC.encode(new Operation.RestampingLimits(limits)));
+      }
+      if (reads > 0 && status.membership().featureLevel() < 2) {
+        return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Limits(limits)));
+      }
+      if (reads == MAX_READS) {
+        // The old kind could expire keys early, which level 2 rules out.
+        return CompletableFuture.failedFuture(
+            new RefusedException(
+                new Refusal(
+                    Refusal.Reason.CHANGE_PENDING,
+                    status.leader(),
+                    "change the limits after the membership change has committed")));
+      }
+      CompletableFuture<Long> read =
+          reads == 0 ? node.readIndex() : node.after(PAUSE).thenCompose(none -> node.readIndex());
+      return read.thenCompose(index -> make(node, reads + 1));
+    }
+  }
+}
