@@ -28,6 +28,7 @@ final class SleepLiveness {
   private final List<ShardReplica> replicas;
   private final long timeoutNanos;
   private List<Object> situation = List.of();
+  private List<Long> leaders = List.of();
   private long unchangedSince;
   private long lastSentAt;
   private long lastSilenceAt;
@@ -52,7 +53,15 @@ final class SleepLiveness {
   void check(@Nullable ShardReplica readmitted) {
     long now = world.scheduler().now();
     List<Object> current = situation();
-    if (!current.equals(situation) || world.network().conditions().lossOneIn() != 0) {
+    // A message that is later than an election timeout rightly costs a follower its leader for a
+    // moment.
+    List<Long> known =
+        replicas.stream().map(each -> each.run() == null ? 0L : statusOf(each).leader()).toList();
+    boolean isDisturbed = !known.equals(leaders) && !world.network().isHealthy();
+    leaders = known;
+    if (!current.equals(situation)
+        || isDisturbed
+        || world.network().conditions().lossOneIn() != 0) {
       situation = current;
       unchangedSince = now;
       lastSilenceAt = now;
