@@ -17,7 +17,6 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * A hidden, private directory for files that are needed briefly, also where {@code /tmp} is
@@ -124,13 +123,16 @@ public final class TemporaryDirectory implements AutoCloseable {
     return path;
   }
 
-  /** Deletes the directory; a library that was loaded from it stays usable. Logs a failure. */
+  /**
+   * Deletes the directory; a library that was loaded from it stays usable. What cannot be deleted
+   * now, as a loaded library on Windows, is deleted by a later process.
+   */
   @Override
   public void close() {
     try {
       lock.close();
     } catch (IOException e) {
-      LoggerFactory.getLogger(TemporaryDirectory.class).debug("cannot unlock {}", path, e);
+      // The lock ends with this process.
     }
     delete(path);
   }
@@ -144,8 +146,7 @@ public final class TemporaryDirectory implements AutoCloseable {
       Files.deleteIfExists(directory.resolve(LOCK));
       Files.deleteIfExists(directory);
     } catch (IOException | UncheckedIOException e) {
-      LoggerFactory.getLogger(TemporaryDirectory.class)
-          .info("{} is left for a later process to delete: {}", directory, e.toString());
+      // A later process deletes the rest.
     }
   }
 }
