@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -131,7 +132,9 @@ final class Backups {
           } else {
             host.disk().failAt(Deployment.pick(FAILING_OPERATIONS, errors));
           }
-          return action.on(shards).exceptionally(Backups::rethrowAsUnknown);
+          return action
+              .on(shards)
+              .exceptionallyCompose(e -> CompletableFuture.failedFuture(asUnknown(e)));
         },
         failure -> {
           failure.ifPresent(any -> world.count(event, host.id()));
@@ -143,11 +146,9 @@ final class Backups {
   }
 
   /** These calls fail with what the disk has thrown, which no other call may. */
-  private static <T> T rethrowAsUnknown(Throwable failure) {
-    Throwable cause = Objects.requireNonNullElse(failure.getCause(), failure);
-    throw cause instanceof IOException
-        ? new OutcomeUnknownException(cause.toString())
-        : new CompletionException(cause);
+  private static Throwable asUnknown(Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    return cause instanceof IOException ? new OutcomeUnknownException(cause.toString()) : failure;
   }
 
   private static byte[] bytesOf(GroupImage image) {
