@@ -22,6 +22,9 @@ public interface MigrationControl {
   /** The digest of a catalog whose shards have migrations. Each shard compares its own. */
   long IN_SHARDS = 1;
 
+  /** The digest of a catalog whose shards on this host have none. Without shards it is NONE. */
+  long NOT_IN_SHARDS = 2;
+
   /** A hash of this code's schema steps and its migrations up to this version, or a constant. */
   long digest(int version);
 

@@ -95,10 +95,11 @@ final class ShardMigration {
       return node.propose(control.versionEntry(version));
     }
     return node.raiseApplicationVersion(version)
-        .handle((done, failure) -> failure == null ? null : RaftException.from(failure))
-        .thenCompose(
-            failure -> {
-              if (failure == null || failure.code().equals(RefusedException.MIGRATION_REFUSED)) {
+        .thenApply(done -> true)
+        .exceptionallyCompose(
+            thrown -> {
+              RaftException failure = RaftException.from(thrown);
+              if (failure.code().equals(RefusedException.MIGRATION_REFUSED)) {
                 return CompletableFuture.completedFuture(true); // the next step reports it
               } else if (failure instanceof RefusedException refused
                   && refused.code().equals(RefusedException.MIGRATIONS_DIFFER)) {

@@ -163,7 +163,14 @@ class MigrationTest {
   @Test
   void aFailedMethodHaltsAndSkippingItRefusesTheRaise() {
     startOldGroup();
-    group.migrations = service -> List.of(Migration.of(2, () -> Integer.parseInt("a bug")));
+    group.migrations =
+        service ->
+            List.of(
+                Migration.of(
+                    2,
+                    () -> {
+                      throw new IllegalStateException("a bug");
+                    }));
     deploy(SECOND);
     byte[] delayedCopy = group.nodes.get(1L).machineControl().orElseThrow().versionEntry(2);
     assertThat(group.failureOf(raise(2))).hasMessageContainingAll("skip that entry", "a bug");

@@ -119,6 +119,19 @@ class ShardMigrationTest {
   }
 
   @Test
+  void theCatalogRefusesIfOneHostLacksTheMigration() {
+    use("100");
+    hosts.begin();
+    deployAll();
+    hosts.machines = Leases::new;
+    hosts.deploy(3, 2);
+    assertThat(RaftException.from(hosts.failureOf(hosts.on(4).raiseVersion(2))))
+        .hasMessageContaining("member 3 has other migrations")
+        .returns(RefusedException.MIGRATIONS_DIFFER, RaftException::code);
+    assertThat(hosts.on(4).catalog().applicationVersion()).isEqualTo(1);
+  }
+
+  @Test
   void aNewServiceMigratesBeforeItsFirstShardServes() {
     use("100");
     LongStream.rangeClosed(1, 4).forEach(id -> hosts.versions.put(id, 2));

@@ -37,9 +37,18 @@ public final class MigrationPolls {
 
     /** Whether this member has other migrations than one with that digest. */
     public boolean differsFrom(long other) {
-      return digest != other
-          && digest != MigrationControl.IN_SHARDS
-          && other != MigrationControl.IN_SHARDS;
+      boolean isHostWithoutShards =
+          (digest == MigrationControl.NONE && isOfCatalog(other))
+              || (other == MigrationControl.NONE && isOfCatalog(digest));
+      return digest != other && !isHostWithoutShards;
+    }
+
+    public boolean hasMigrations() {
+      return digest != MigrationControl.NONE && digest != MigrationControl.NOT_IN_SHARDS;
+    }
+
+    private static boolean isOfCatalog(long digest) {
+      return digest == MigrationControl.IN_SHARDS || digest == MigrationControl.NOT_IN_SHARDS;
     }
   }
 
