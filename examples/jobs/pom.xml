@@ -74,6 +74,11 @@
       <type>test-jar</type>
     </dependency>
     <dependency>
+      <groupId>dev.balsa</groupId>
+      <artifactId>simulator</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
