@@ -10,7 +10,7 @@ import dev.balsa.raft.model.EntryId;
  * Else the leader counts a copy that does not exist; but that loses an entry only if this very copy
  * makes the quorum.
  */
-public final class Acknowledgements implements Checker {
+public final class Acknowledgements {
   private final Verdict verdict;
   private final ElectionSafety elections;
 
@@ -19,7 +19,6 @@ public final class Acknowledgements implements Checker {
     this.elections = elections;
   }
 
-  @Override
   public void onSend(Observed member, Message message) {
     if (!(message instanceof AppendEntriesResponse response) || response.rejected()) {
       return;

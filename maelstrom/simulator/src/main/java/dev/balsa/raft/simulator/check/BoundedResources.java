@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * Nothing grows without limit, however long a fault lasts: what clients wait for, what a leader has
  * not committed, what one message carries, the entries in memory, the open files.
  */
-public final class BoundedResources implements Checker {
+public final class BoundedResources {
   /**
    * Beside a reader for each segment: the segment that is written, the next one and a spare; a
    * snapshot that is taken, one that is fetched and one that is restored.
@@ -37,14 +37,12 @@ public final class BoundedResources implements Checker {
     this.options = options;
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     if (now.role() == RoleType.LEADER) {
       uncommitted.put(member, new Uncommitted());
     }
   }
 
-  @Override
   public void onAppended(Observed member, NodeView before, Entry entry) {
     if (entry.type() == EntryType.NO_OP && before.lastId().term() == entry.term()) {
       verdict.violated(
@@ -67,7 +65,6 @@ public final class BoundedResources implements Checker {
     }
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof AppendEntries append && append.entries().size() > 1) {
       long bytes = 0;
@@ -78,7 +75,6 @@ public final class BoundedResources implements Checker {
     }
   }
 
-  @Override
   public void onPersisted(Observed member, NodeView before, TraceEvent.Persisted now) {
     // What is not durable has no other place.
     if (now.durableIndex() == before.lastIndex()) {

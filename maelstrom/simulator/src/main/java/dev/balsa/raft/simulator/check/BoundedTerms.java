@@ -13,7 +13,7 @@ import java.util.BitSet;
  * quorum would vote for it, or its leader has asked it to: a member that is cut off would else come
  * back with a term that deposes the leader (dissertation, section 9.6).
  */
-public final class BoundedTerms implements Checker {
+public final class BoundedTerms {
   /** What a member has heard in its term. */
   private static final class Support {
     private final BitSet preVotes = new BitSet();
@@ -49,12 +49,10 @@ public final class BoundedTerms implements Checker {
     highest += gap;
   }
 
-  @Override
   public void onStarted(Observed member) {
     support.put(member, new Support());
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (message instanceof RequestVoteResponse vote
         && vote.preVote()
@@ -66,7 +64,6 @@ public final class BoundedTerms implements Checker {
     }
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     boolean stands = now.role() == RoleType.CANDIDATE && now.term() > before.term();
     if (now.term() > (stands ? before.term() + 1 : highest)) {

@@ -21,7 +21,7 @@ import java.util.BitSet;
  * Who may win is not refused by a member whose vote is free, or kept from it by a leader that
  * cannot write.
  */
-public final class Candidacy implements Checker {
+public final class Candidacy {
   private final Verdict verdict;
 
   private final long electionTicks;
@@ -41,7 +41,6 @@ public final class Candidacy implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     Membership inForce = before.membership();
     if (now.role() == RoleType.LEADER) {
@@ -66,7 +65,6 @@ public final class Candidacy implements Checker {
     }
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (message instanceof AppendEntriesResponse answer
         && before.isLeader()
@@ -84,7 +82,6 @@ public final class Candidacy implements Checker {
     }
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof RequestVoteResponse vote
         && view.cause() instanceof RequestVote request) {

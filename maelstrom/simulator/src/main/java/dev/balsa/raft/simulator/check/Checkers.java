@@ -15,7 +15,7 @@ import dev.balsa.raft.trace.TraceEvent;
  * All checkers of one founding of one group. Each is told by name of what it looks at, always in
  * the same order: a loop over all of them would cost more than most of what they do.
  */
-public final class Checkers implements Checker {
+public final class Checkers {
   private final Verdict verdict;
   private final boolean seesMachines;
   private final CommittedLog committed;
@@ -153,9 +153,9 @@ public final class Checkers implements Checker {
     if (event instanceof TraceEvent.Committed now) {
       onCommitted(member, before, now.index());
     } else if (event instanceof TraceEvent.Appended now) {
-      onAppended(member, before, now.entry());
+      resources.onAppended(member, before, now.entry());
     } else if (event instanceof TraceEvent.Persisted now) {
-      onPersisted(member, before, now);
+      resources.onPersisted(member, before, now);
     } else if (event instanceof TraceEvent.Applied now) {
       onToldApplied(member, now.index());
     } else {
@@ -181,7 +181,7 @@ public final class Checkers implements Checker {
     }
   }
 
-  @Override
+  /** The member's core has been started. */
   public void onStarted(Observed member) {
     terms.onStarted(member);
     stability.onStarted(member);
@@ -190,7 +190,7 @@ public final class Checkers implements Checker {
     removals.onStarted(member);
   }
 
-  @Override
+  /** The member's core takes this message; {@code before} knows nothing of it yet. */
   public void onReceived(Observed member, NodeView before, Message message) {
     terms.onReceived(member, before, message);
     candidacy.onReceived(member, before, message);
@@ -200,18 +200,18 @@ public final class Checkers implements Checker {
     removals.onReceived(member, before, message);
   }
 
-  @Override
+  /** The member's listener is notified that this configuration has removed it. */
   public void onRemoved(Observed member, NodeView view, Membership removal) {
     removals.onRemoved(member, view, removal);
   }
 
-  @Override
+  /** The member's core does not believe the message that it has just taken. */
   public void onDropped(Observed member, long from) {
     replies.onDropped(member, from);
     replication.onDropped(member, from);
   }
 
-  @Override
+  /** The member's core decides to say this. It leaves later, or never: see {@link #onSend}. */
   public void onSaid(Observed member, NodeView view, Message message) {
     candidacy.onSaid(member, view, message);
     reads.onSaid(member, view, message);
@@ -221,7 +221,7 @@ public final class Checkers implements Checker {
     replication.onSaid(member, view, message);
   }
 
-  @Override
+  /** The member's core has another role, term, vote or leader than {@code before}. */
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     terms.onRoleChanged(member, before, now);
     candidacy.onRoleChanged(member, before, now);
@@ -233,29 +233,19 @@ public final class Checkers implements Checker {
     appends.onRoleChanged(member, before, now);
   }
 
-  @Override
-  public void onAppended(Observed member, NodeView before, Entry entry) {
-    resources.onAppended(member, before, entry);
-  }
-
-  @Override
-  public void onPersisted(Observed member, NodeView before, TraceEvent.Persisted now) {
-    resources.onPersisted(member, before, now);
-  }
-
-  @Override
+  /** The member's core has taken a read of its own clients. */
   public void onReadAsked(Observed member, NodeView view, RequestId request) {
     reads.onReadAsked(member, view, request);
     readIndexes.onReadAsked(member, view, request);
   }
 
-  @Override
+  /** The member's core has answered such a read, or refused it. */
   public void onReadEnded(Observed member, NodeView view, ReadState read) {
     reads.onReadEnded(member, view, read);
     readIndexes.onReadEnded(member, view, read);
   }
 
-  @Override
+  /** The member's loop has turned, and something of its core is different. */
   public void onTurn(Observed member, NodeView view) {
     elections.onTurn(member, view);
     appends.onTurn(member, view);
@@ -266,18 +256,26 @@ public final class Checkers implements Checker {
     monotonicity.onTurn(member, view);
   }
 
-  @Override
+  /**
+   * The member's core takes everything up to {@code index} for committed.
+   *
+   * @param before the core as it was
+   */
   public void onCommitted(Observed member, NodeView before, long index) {
     configurations.onCommitted(member, before, index);
   }
 
-  @Override
+  /**
+   * Another configuration is in force in the member's core.
+   *
+   * @param before the core as it was
+   */
   public void onConfigured(Observed member, NodeView before, Membership next) {
     configurations.onConfigured(member, before, next);
     replication.onConfigured(member, before, next);
   }
 
-  @Override
+  /** The member is about to write this; {@link Observed#submitted} does not hold it yet. */
   public void onWrite(Observed member, Persist persist) {
     appends.onWrite(member, persist);
     matching.onWrite(member, persist);
@@ -286,24 +284,28 @@ public final class Checkers implements Checker {
     compaction.onWrite(member, persist);
   }
 
-  @Override
+  /**
+   * The log engine has vouched for what it was to sync.
+   *
+   * @param isSynced whether a power cut now would take nothing from its files
+   */
   public void onVouched(Observed member, boolean isSynced) {
     durability.onVouched(member, isSynced);
   }
 
-  @Override
+  /** The member sends this. */
   public void onSend(Observed member, Message message) {
     votes.onSend(member, message);
     durability.onSend(member, message);
     acknowledgements.onSend(member, message);
   }
 
-  @Override
+  /** The member is about to remove its snapshots that are older than this one. */
   public void onRemovingSnapshots(Observed member, EntryId kept) {
     durability.onRemovingSnapshots(member, kept);
   }
 
-  @Override
+  /** The member's core is told that its state machine has everything up to {@code index}. */
   public void onToldApplied(Observed member, long index) {
     if (seesMachines) {
       machines.onToldApplied(member, index);
@@ -311,22 +313,26 @@ public final class Checkers implements Checker {
     durability.onToldApplied(member, index);
   }
 
-  @Override
+  /** The member has applied this command. */
   public void onApplied(Observed member, long index, byte[] command) {
     machines.onApplied(member, index, command);
   }
 
-  @Override
+  /** The member's state machine restored a snapshot at {@code index}. */
   public void onRestored(Observed member, long index) {
     machines.onRestored(member, index);
   }
 
-  @Override
+  /** The member's durable state machine has reported this index as durable; 0 when it opens. */
   public void onFlushed(Observed member, long index) {
     compaction.onFlushed(member, index);
   }
 
-  @Override
+  /**
+   * The member was started again and has read its disk.
+   *
+   * @param found what it found; {@link Observed#acknowledged} still is what it had before
+   */
   public void onRecovered(Observed member, MemberLog found) {
     matching.onRecovered(member, found);
     committed.onRecovered(member, found);

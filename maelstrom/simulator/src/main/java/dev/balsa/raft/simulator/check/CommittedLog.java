@@ -10,7 +10,7 @@ import java.util.ArrayList;
  * The one log on which all members agree, as far as anybody has said that it is committed. What one
  * member takes for committed, no other may see otherwise.
  */
-public final class CommittedLog implements Checker {
+public final class CommittedLog {
   private final Verdict verdict;
 
   /** Entry {@code base + i + 1} at position {@code i}. */
@@ -80,7 +80,6 @@ public final class CommittedLog implements Checker {
     return low == 0 ? EntryId.ZERO : entries.get(low - 1).id();
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     long commit = view.commit();
     while (highestCommit() < commit) {
@@ -99,7 +98,6 @@ public final class CommittedLog implements Checker {
     compared.put(member, known);
   }
 
-  @Override
   public void onRecovered(Observed member, MemberLog found) {
     compared.put(member, 0L);
   }

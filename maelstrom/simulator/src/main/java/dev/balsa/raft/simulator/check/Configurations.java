@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * 4). And what a leader takes for committed is an entry of its own term, on the disks of a quorum
  * of the configuration that it goes by.
  */
-public final class Configurations implements Checker {
+public final class Configurations {
   private final Verdict verdict;
   private final CommittedLog log;
 
@@ -82,7 +82,6 @@ public final class Configurations implements Checker {
     return uncommitted.values();
   }
 
-  @Override
   public void onRecovered(Observed member, MemberLog found) {
     meet(member);
   }
@@ -94,7 +93,6 @@ public final class Configurations implements Checker {
     }
   }
 
-  @Override
   public void onConfigured(Observed member, NodeView before, Membership next) {
     Membership previous = before.membership();
     if (next.id().index() > committed.id().index()) {
@@ -121,7 +119,6 @@ public final class Configurations implements Checker {
             .equals(previous.withFounding(next.founding()).at(next.id()));
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     meet(member);
     while (readTo < log.lastIndex()) {
@@ -172,7 +169,6 @@ public final class Configurations implements Checker {
         .removeIf(id -> id.index() <= next.id().index() || id.term() < next.id().term());
   }
 
-  @Override
   public void onCommitted(Observed member, NodeView before, long index) {
     if (!before.isLeader()) {
       return;

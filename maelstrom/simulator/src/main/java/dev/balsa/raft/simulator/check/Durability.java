@@ -19,7 +19,7 @@ import dev.balsa.raft.trace.TraceEvent;
  * it wrote may be in a cache; and what it has vouched for is compared with what is read from the
  * disk itself, at each restart and now and then in between.
  */
-public final class Durability implements Checker {
+public final class Durability {
   private final Verdict verdict;
 
   public Durability(Verdict verdict) {
@@ -27,7 +27,6 @@ public final class Durability implements Checker {
   }
 
   /** Strongest where it is cheapest: with each write, before anything that was promised leaves. */
-  @Override
   public void onVouched(Observed member, boolean isSynced) {
     if (!isSynced) {
       verdict.violated(
@@ -35,7 +34,6 @@ public final class Durability implements Checker {
     }
   }
 
-  @Override
   public void onSend(Observed member, Message message) {
     HardState durable = member.acknowledged().hardState();
     if (message instanceof RequestVote request && !request.preVote()) {
@@ -67,7 +65,6 @@ public final class Durability implements Checker {
   }
 
   /** After a crash it could win the term again, and write other entries under the same ids. */
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     if (now.role() == RoleType.LEADER) {
       requireVote(member, member.acknowledged().hardState(), now.term(), member.id());
@@ -77,7 +74,6 @@ public final class Durability implements Checker {
   /**
    * A state machine that keeps its state would be ahead of its log after a crash, and be refused.
    */
-  @Override
   public void onToldApplied(Observed member, long index) {
     long durable = member.acknowledged().lastIndex();
     if (index > durable) {
@@ -88,7 +84,6 @@ public final class Durability implements Checker {
   }
 
   /** A crash now would leave a log that begins with a snapshot that is gone. */
-  @Override
   public void onRemovingSnapshots(Observed member, EntryId kept) {
     EntryId needed = member.acknowledged().snapshot().id();
     if (needed.index() < kept.index()) {
@@ -112,7 +107,6 @@ public final class Durability implements Checker {
    * Compares what is on the disk with what was vouched for. Also for a picture of the disk taken
    * while the member runs.
    */
-  @Override
   public void onRecovered(Observed member, MemberLog found) {
     String lost = lost(member, found);
     if (lost != null) {

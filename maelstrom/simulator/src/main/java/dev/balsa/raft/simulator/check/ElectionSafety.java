@@ -4,7 +4,7 @@ package dev.balsa.raft.simulator.check;
 import java.util.TreeMap;
 
 /** Election Safety: at most one leader in a term (paper, figure 3 and section 5.2). */
-public final class ElectionSafety implements Checker {
+public final class ElectionSafety {
   private final Verdict verdict;
   private final TreeMap<Long, Observed> leaderOf = new TreeMap<>();
 
@@ -17,7 +17,6 @@ public final class ElectionSafety implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     long term = view.term();
     if (!view.isLeader() || member == lastLeader && term == lastTerm) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** A durable state machine's log is compacted only as far as its database has flushed. */
 @NullMarked
-final class FlushedCompaction implements Checker {
+final class FlushedCompaction {
   private final Verdict verdict;
   private final StateMachineSafety machines;
 
@@ -18,13 +18,11 @@ final class FlushedCompaction implements Checker {
     this.machines = machines;
   }
 
-  @Override
   public void onFlushed(Observed member, long index) {
     Long before = flushed.get(member);
     flushed.put(member, before == null ? index : Math.max(before, index));
   }
 
-  @Override
   public void onWrite(Observed member, Persist persist) {
     Long durable = flushed.get(member);
     if (durable != null && persist.compaction() != null) {

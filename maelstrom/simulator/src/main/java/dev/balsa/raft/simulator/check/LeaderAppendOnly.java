@@ -9,7 +9,7 @@ import dev.balsa.raft.trace.TraceEvent;
  * Leader Append-Only: a leader never overwrites or deletes an entry of its log; it only appends
  * (paper, figure 3 and section 5.3). Seen in its memory, and in what it has written.
  */
-public final class LeaderAppendOnly implements Checker {
+public final class LeaderAppendOnly {
   private record Reign(int boot, long term, long lastIndex) {}
 
   private final Verdict verdict;
@@ -24,14 +24,12 @@ public final class LeaderAppendOnly implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     if (now.role() == RoleType.LEADER) {
       electedWith.put(member, before.lastIndex());
     }
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     if (!view.isLeader()) {
       return;
@@ -53,7 +51,6 @@ public final class LeaderAppendOnly implements Checker {
     }
   }
 
-  @Override
   public void onWrite(Observed member, Persist persist) {
     Reign reign = reigns.get(member);
     if (reign == null || reign.boot != member.boot()) {

@@ -8,7 +8,7 @@ import java.util.TreeSet;
  * Leader Completeness: what was committed in a term is in the log of the leader of each later term
  * (paper, figure 3 and section 5.4).
  */
-public final class LeaderCompleteness implements Checker {
+public final class LeaderCompleteness {
   private final Verdict verdict;
   private final CommittedLog committed;
   private final TreeSet<Long> checkedTerms = new TreeSet<>();
@@ -21,7 +21,6 @@ public final class LeaderCompleteness implements Checker {
     this.committed = committed;
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     long term = view.term();
     if (!view.isLeader() || term == lastTerm || !checkedTerms.add(term)) {

@@ -16,7 +16,7 @@ import dev.balsa.raft.trace.TraceEvent;
  * hands over is followed at once (section 3.10). A needless election loses nothing, and amid faults
  * nobody would notice one more; so the rules are watched, by each member's own ticks.
  */
-public final class LeaderStability implements Checker {
+public final class LeaderStability {
   /** What a member knows since its term, vote, role or leader last changed. */
   private static final class Lease {
     /** The tick before which its leader counts as alive. */
@@ -32,12 +32,10 @@ public final class LeaderStability implements Checker {
     this.options = options;
   }
 
-  @Override
   public void onStarted(Observed member) {
     leases.put(member, new Lease());
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof HeartbeatResponse) {
       leases.get(member).until = view.ticks() + options.electionTicks();
@@ -48,7 +46,6 @@ public final class LeaderStability implements Checker {
     }
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     Message cause = before.cause();
     if (cause instanceof TimeoutNow) {

@@ -14,7 +14,7 @@ import java.util.Map;
  * <p>Checked by induction: each (term, index) that anybody ever wrote stands for one content and
  * one predecessor.
  */
-public final class LogMatching implements Checker {
+public final class LogMatching {
   /**
    * What was seen at an index in one term.
    *
@@ -31,7 +31,6 @@ public final class LogMatching implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onWrite(Observed member, Persist persist) {
     if (persist.entries().isEmpty()) {
       return;
@@ -47,7 +46,6 @@ public final class LogMatching implements Checker {
     }
   }
 
-  @Override
   public void onRecovered(Observed member, MemberLog found) {
     EntryId before = found.idAt(found.firstIndex() - 1);
     for (long index = found.firstIndex(); index <= found.lastIndex(); index++) {

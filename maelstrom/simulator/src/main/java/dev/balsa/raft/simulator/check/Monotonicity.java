@@ -8,7 +8,7 @@ import dev.balsa.raft.model.Persist;
  * Terms never fall, on disk not even over a restart; commit and applied index never fall while the
  * member runs; and applied never exceeds commit.
  */
-public final class Monotonicity implements Checker {
+public final class Monotonicity {
   /** How a member stood after its last turn. */
   private static final class Seen {
     private int boot;
@@ -29,7 +29,6 @@ public final class Monotonicity implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onTurn(Observed member, NodeView view) {
     Seen before = seen.get(member);
     if (before == null) {
@@ -51,7 +50,6 @@ public final class Monotonicity implements Checker {
     before.applied = view.applied();
   }
 
-  @Override
   public void onWrite(Observed member, Persist persist) {
     HardState before = member.submitted().hardState();
     if (persist.hardState() != null && persist.hardState().term() < before.term()) {

@@ -13,7 +13,7 @@ import java.util.Map;
 /**
  * A member votes for one candidate in a term, whatever crashes lie between (paper, section 5.2).
  */
-public final class OneVotePerTerm implements Checker {
+public final class OneVotePerTerm {
   private final Verdict verdict;
 
   /**
@@ -26,7 +26,6 @@ public final class OneVotePerTerm implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onSend(Observed member, Message message) {
     if (message instanceof RequestVote request && !request.preVote()) {
       cast(member, request.term(), member.id());
@@ -37,7 +36,6 @@ public final class OneVotePerTerm implements Checker {
     }
   }
 
-  @Override
   public void onWrite(Observed member, Persist persist) {
     HardState state = persist.hardState();
     Long cast = state == null ? null : votes.get(new EntryId(state.term(), member.key()));

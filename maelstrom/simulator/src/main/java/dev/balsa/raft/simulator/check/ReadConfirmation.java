@@ -20,7 +20,7 @@ import java.util.Map;
  * client sees a stale read only if a late answer meets a deposed leader; the rule is broken far
  * more often than that.
  */
-public final class ReadConfirmation implements Checker {
+public final class ReadConfirmation {
   /** A follower's read. */
   private record Question(MemberId from, RequestId request) {}
 
@@ -47,14 +47,12 @@ public final class ReadConfirmation implements Checker {
     this.verdict = verdict;
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     if (now.role() == RoleType.LEADER) {
       rounds.put(member, new Rounds());
     }
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof Heartbeat beat && view.isLeader()) {
       Rounds own = rounds.get(member);
@@ -83,7 +81,6 @@ public final class ReadConfirmation implements Checker {
     }
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (message instanceof HeartbeatResponse answer
         && before.isLeader()
@@ -99,7 +96,6 @@ public final class ReadConfirmation implements Checker {
     }
   }
 
-  @Override
   public void onReadAsked(Observed member, NodeView view, RequestId request) {
     if (view.isLeader()) {
       Rounds own = rounds.get(member);
@@ -107,7 +103,6 @@ public final class ReadConfirmation implements Checker {
     }
   }
 
-  @Override
   public void onReadEnded(Observed member, NodeView view, ReadState read) {
     Rounds own = rounds.get(member);
     Long earlier = view.isLeader() ? own.reads.remove(read.request()) : null;

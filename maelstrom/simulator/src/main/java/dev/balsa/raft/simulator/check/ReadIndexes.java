@@ -11,7 +11,7 @@ import java.util.Map;
  * or a follower (dissertation, section 6.4). A client sees one that is too low only if its member
  * lags by just what another client has been told.
  */
-public final class ReadIndexes implements Checker {
+public final class ReadIndexes {
   private final Verdict verdict;
   private final CommittedLog committed;
 
@@ -23,17 +23,14 @@ public final class ReadIndexes implements Checker {
     this.committed = committed;
   }
 
-  @Override
   public void onStarted(Observed member) {
     floors.put(member, new LinkedHashMap<>());
   }
 
-  @Override
   public void onReadAsked(Observed member, NodeView view, RequestId request) {
     floors.get(member).put(request, committed.highestCommit());
   }
 
-  @Override
   public void onReadEnded(Observed member, NodeView view, ReadState read) {
     Long floor = floors.get(member).remove(read.request());
     if (floor != null && read.refusal() == null && read.index() < floor) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * shown it that the log reaches a later one that adds it again.
  */
 @NullMarked
-public final class Removals implements Checker {
+public final class Removals {
   /** What the appends that a member has received since its start say about the log. */
   private static final class Shown {
     private long incarnation;
@@ -35,12 +35,10 @@ public final class Removals implements Checker {
     this.log = log;
   }
 
-  @Override
   public void onStarted(Observed member) {
     shown.put(member, new Shown());
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (message instanceof AppendEntries append && append.route().to().incarnation() != 0) {
       Shown known = shown.get(member);
@@ -53,7 +51,6 @@ public final class Removals implements Checker {
     }
   }
 
-  @Override
   public void onRemoved(Observed member, NodeView view, Membership removal) {
     if (removal.id().index() > view.commit()) {
       verdict.violated(

@@ -17,7 +17,7 @@ import dev.balsa.raft.trace.TraceEvent;
  * one has acknowledged, skips what one has ruled out, and does not give up on one that lives. A
  * leader that fails in this is replaced by the next fault, before anybody has waited for long.
  */
-public final class Replication implements Checker {
+public final class Replication {
   private static final long NEVER = Long.MAX_VALUE;
 
   /** An offer of a snapshot is repeated after one election timeout; all else sooner. */
@@ -54,14 +54,12 @@ public final class Replication implements Checker {
     this.silentTicks = (long) SILENT_ELECTIONS * options.electionTicks();
   }
 
-  @Override
   public void onRoleChanged(Observed member, NodeView before, TraceEvent.RoleChanged now) {
     if (now.role() == RoleType.LEADER) {
       follow(member, Membership.NONE, before.membership());
     }
   }
 
-  @Override
   public void onConfigured(Observed member, NodeView before, Membership next) {
     if (before.isLeader()) {
       follow(member, before.membership(), next);
@@ -86,14 +84,12 @@ public final class Replication implements Checker {
         && !(former.isVoter(id) && !next.isVoter(id) && after.autoPromote());
   }
 
-  @Override
   public void onDropped(Observed member, long from) {
     if (followers.get(member) != null) {
       followers.get(member)[(int) from] = null;
     }
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (!before.isLeader()) {
       return;
@@ -138,7 +134,6 @@ public final class Replication implements Checker {
     return isNeglected;
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     boolean isOfLog = message instanceof AppendEntries || message instanceof InstallSnapshot;
     Follower follower =

@@ -14,7 +14,7 @@ import dev.balsa.raft.node.NodeOptions;
  * by its deadline. Silence looks like a lost message, and the next election or the end of the fault
  * covers it up.
  */
-public final class Replies implements Checker {
+public final class Replies {
   /** A core at rest hears of its ticks late, by up to two election timeouts; and as much again. */
   private static final int LATE_ELECTIONS = 4;
 
@@ -33,12 +33,10 @@ public final class Replies implements Checker {
             + (long) LATE_ELECTIONS * options.electionTicks();
   }
 
-  @Override
   public void onStarted(Observed member) {
     owed.put(member, null);
   }
 
-  @Override
   public void onReceived(Observed member, NodeView before, Message message) {
     if (owed.get(member) != null) {
       verdict.violated(Property.PROGRESS, member + " has not answered " + owed.get(member));
@@ -55,12 +53,10 @@ public final class Replies implements Checker {
         || message instanceof InstallSnapshot;
   }
 
-  @Override
   public void onDropped(Observed member, long from) {
     owed.put(member, null);
   }
 
-  @Override
   public void onSaid(Observed member, NodeView view, Message message) {
     Message question = owed.get(member);
     if (question == null || question.from() != message.to() || isNotice(question, message)) {

@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * State Machine Safety: no two members apply different commands at one index (paper, figure 3 and
  * section 5.4.3).
  */
-public final class StateMachineSafety implements Checker {
+public final class StateMachineSafety {
   private final Verdict verdict;
   private final CommittedLog committed;
 
@@ -57,7 +57,6 @@ public final class StateMachineSafety implements Checker {
     return Math.max(found, 0);
   }
 
-  @Override
   public void onRecovered(Observed member, MemberLog found) {
     lastApplied.put(member, null);
     undone.put(member, null);
@@ -75,13 +74,11 @@ public final class StateMachineSafety implements Checker {
         Objects.requireNonNullElse(undone.get(member), 0L));
   }
 
-  @Override
   public void onRestored(Observed member, long index) {
     // The last command may be the same: what the snapshot adds can be entries that only Raft needs.
     moveTo(member, index, index);
   }
 
-  @Override
   public void onApplied(Observed member, long index, byte[] command) {
     Long previous = lastApplied.get(member);
     moveTo(member, index, index - 1);
@@ -118,7 +115,6 @@ public final class StateMachineSafety implements Checker {
   }
 
   /** The core would let go of entries, and the host serve reads, that the state is not up to. */
-  @Override
   public void onToldApplied(Observed member, long index) {
     Entry entry = committed.entry(index);
     if (entry != null && entry.type() == EntryType.NORMAL && highestApplied(member) < index) {

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.cluster;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -59,9 +60,7 @@ final class SleepLiveness {
         replicas.stream().map(each -> each.run() == null ? 0L : statusOf(each).leader()).toList();
     boolean isDisturbed = !known.equals(leaders) && !world.network().isHealthy();
     leaders = known;
-    if (!current.equals(situation)
-        || isDisturbed
-        || world.network().conditions().lossOneIn() != 0) {
+    if (!current.equals(situation) || isDisturbed || world.network().has(Mishap.LOSS)) {
       situation = current;
       unchangedSince = now;
       lastSilenceAt = now;

@@ -31,55 +31,26 @@ public final class DiskFaults {
     return () -> disk.stall(false);
   }
 
-  private static Runnable error(Cluster<?> world, SeededRandom chance, Operation operation) {
-    Machine member = Victims.often(world, chance);
-    if (!member.isRunning()) {
-      return null;
-    }
-    member.disk().failAt(operation);
-    return Fault.BY_ITSELF;
+  /** The next I/O of this kind fails. After a failed sync the data is in the cache alone. */
+  public static Fault error(Operation operation) {
+    return (world, chance) -> {
+      Machine member = Victims.often(world, chance);
+      if (!member.isRunning()) {
+        return null;
+      }
+      member.disk().failAt(operation);
+      return Fault.BY_ITSELF;
+    };
   }
 
-  /** The next write fails. */
-  public static Runnable writeError(Cluster<?> world, SeededRandom chance) {
-    return error(world, chance, Operation.WRITE);
-  }
-
-  /** The next sync fails; what it should have made durable is in the cache alone. */
-  public static Runnable syncError(Cluster<?> world, SeededRandom chance) {
-    return error(world, chance, Operation.FORCE);
-  }
-
-  /** The next read fails; one after it does not. */
-  public static Runnable readError(Cluster<?> world, SeededRandom chance) {
-    return error(world, chance, Operation.READ);
-  }
-
-  private static Runnable damage(Cluster<?> world, SeededRandom chance, Damage damage) {
-    Machine member = Victims.often(world, chance);
-    // While a member starts nothing may change: a start that has read everything clears the disk.
-    boolean happens = member.isRunning() && member.disk().damage(damage, chance);
-    return happens ? Fault.BY_ITSELF : null;
-  }
-
-  /** Bits flip in the log or in a snapshot. */
-  public static Runnable rot(Cluster<?> world, SeededRandom chance) {
-    return damage(world, chance, Damage.ROT);
-  }
-
-  /** A sector is lost. */
-  public static Runnable badSector(Cluster<?> world, SeededRandom chance) {
-    return damage(world, chance, Damage.UNREADABLE);
-  }
-
-  /** A sector comes to hold zeros. */
-  public static Runnable zeroedSector(Cluster<?> world, SeededRandom chance) {
-    return damage(world, chance, Damage.ZEROED);
-  }
-
-  /** A segment or a snapshot is removed. */
-  public static Runnable lostFile(Cluster<?> world, SeededRandom chance) {
-    return damage(world, chance, Damage.REMOVED);
+  /** One member's log or snapshot is corrupted in this way. */
+  public static Fault damage(Damage damage) {
+    return (world, chance) -> {
+      Machine member = Victims.often(world, chance);
+      // While a member starts nothing may change: a start that has read everything clears the disk.
+      boolean happens = member.isRunning() && member.disk().damage(damage, chance);
+      return happens ? Fault.BY_ITSELF : null;
+    };
   }
 
   /** For a while a disk takes only a part of each write. */
@@ -87,11 +58,6 @@ public final class DiskFaults {
     SimulatedDisk disk = Victims.often(world, chance).disk();
     disk.limitWrites((int) chance.logUniform(SHORTEST_WRITE, LONGEST_SHORT_WRITE));
     return () -> disk.limitWrites(Integer.MAX_VALUE);
-  }
-
-  /** A write lands on another one. */
-  public static Runnable strayWrite(Cluster<?> world, SeededRandom chance) {
-    return damage(world, chance, Damage.ASTRAY);
   }
 
   /** For a while a disk claims to write, and does so only when that is over. */

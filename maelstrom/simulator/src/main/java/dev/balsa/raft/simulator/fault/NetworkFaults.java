@@ -3,12 +3,12 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
-import dev.balsa.raft.simulator.network.SimulatedNetwork.Conditions;
+import dev.balsa.raft.simulator.network.SimulatedNetwork;
+import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
-import java.util.function.UnaryOperator;
 
 /** Harm done to messages and wires. */
 public final class NetworkFaults {
@@ -19,56 +19,30 @@ public final class NetworkFaults {
 
   // ---------------------------------------------------------------- single messages
 
-  private static Runnable change(
-      Cluster<?> world, UnaryOperator<Conditions> begin, UnaryOperator<Conditions> end) {
-    world.network().become(begin.apply(world.network().conditions()));
-    return () -> world.network().become(end.apply(world.network().conditions()));
+  /** One in n frames meets this mishap, with an n between these two. */
+  public static Fault mishap(Mishap mishap, long minOneIn, long maxOneIn) {
+    return (world, chance) -> {
+      world.network().set(mishap, chance.logUniform(minOneIn, maxOneIn));
+      return () -> world.network().set(mishap, 0);
+    };
   }
 
   public static Runnable delay(Cluster<?> world, SeededRandom chance) {
-    long longest = chance.logUniform(1_000_000, LONGEST_DELAY);
-    return change(
-        world,
-        now -> now.withMaxDelay(longest),
-        now -> now.withMaxDelay(Conditions.HEALTHY.maxDelayNanos()));
-  }
-
-  public static Runnable loss(Cluster<?> world, SeededRandom chance) {
-    long oneIn = chance.logUniform(2, 1_000);
-    return change(world, now -> now.withLoss(oneIn), now -> now.withLoss(0));
-  }
-
-  public static Runnable duplication(Cluster<?> world, SeededRandom chance) {
-    long oneIn = chance.logUniform(2, 1_000);
-    return change(world, now -> now.withDuplicates(oneIn), now -> now.withDuplicates(0));
+    world.network().setMaxDelay(chance.logUniform(1_000_000, LONGEST_DELAY));
+    return () -> world.network().setMaxDelay(SimulatedNetwork.HEALTHY_DELAY_NANOS);
   }
 
   public static Runnable reordering(Cluster<?> world, SeededRandom chance) {
-    return change(world, now -> now.withOrder(false), now -> now.withOrder(true));
-  }
-
-  public static Runnable strays(Cluster<?> world, SeededRandom chance) {
-    long oneIn = chance.logUniform(10, 1_000);
-    return change(world, now -> now.withStrays(oneIn), now -> now.withStrays(0));
-  }
-
-  public static Runnable corruption(Cluster<?> world, SeededRandom chance) {
-    long oneIn = chance.logUniform(10, 1_000);
-    return change(world, now -> now.withCorruption(oneIn), now -> now.withCorruption(0));
-  }
-
-  /** Snapshots break off on their way: who receives them has to go on from there. */
-  public static Runnable brokenSnapshots(Cluster<?> world, SeededRandom chance) {
-    long oneIn = chance.logUniform(2, 20);
-    return change(world, now -> now.withBreaks(oneIn), now -> now.withBreaks(0));
+    world.network().setOrdered(false);
+    return () -> world.network().setOrdered(true);
   }
 
   /** Half of all gets lost, half arrives twice, and nothing in order. */
   public static Runnable storm(Cluster<?> world, SeededRandom chance) {
-    return change(
-        world,
-        now -> now.withLoss(2).withDuplicates(2).withOrder(false),
-        now -> Conditions.HEALTHY);
+    world.network().set(Mishap.LOSS, 2);
+    world.network().set(Mishap.DUPLICATE, 2);
+    world.network().setOrdered(false);
+    return world.network()::resetConditions;
   }
 
   /** What went over the wires long ago arrives again, whoever runs at their ends by now. */
@@ -115,11 +89,7 @@ public final class NetworkFaults {
     return () -> others.forEach(other -> world.network().throttle(one.id(), other.id(), 0, 0));
   }
 
-  /** One member, often the leader, falls silent and closes no connection. */
-  public static Runnable silentPeer(Cluster<?> world, SeededRandom chance) {
-    return silence(world, Victims.often(world, chance));
-  }
-
+  /** The member falls silent and closes no connection. */
   public static Runnable silence(Cluster<?> world, Machine one) {
     Runnable mend = isolate(world, one);
     world.network().setSilent(one.id(), true);
@@ -170,11 +140,7 @@ public final class NetworkFaults {
     };
   }
 
-  /** One member, often the leader, hears nobody and is heard by nobody. */
-  public static Runnable isolation(Cluster<?> world, SeededRandom chance) {
-    return isolate(world, Victims.often(world, chance));
-  }
-
+  /** The member hears nobody and is heard by nobody. */
   public static Runnable isolate(Cluster<?> world, Machine one) {
     return allow(world, (from, to) -> from != one && to != one);
   }
@@ -184,20 +150,12 @@ public final class NetworkFaults {
     return allow(world, (one, other) -> one != from || other != to);
   }
 
-  /** One member sends and hears nothing. */
-  public static Runnable deafness(Cluster<?> world, SeededRandom chance) {
-    return deafen(world, Victims.often(world, chance));
-  }
-
+  /** The member sends and hears nothing. */
   public static Runnable deafen(Cluster<?> world, Machine one) {
     return allow(world, (from, to) -> to != one);
   }
 
-  /** One member hears and is not heard. */
-  public static Runnable muteness(Cluster<?> world, SeededRandom chance) {
-    return mute(world, Victims.often(world, chance));
-  }
-
+  /** The member hears and is not heard. */
   public static Runnable mute(Cluster<?> world, Machine one) {
     return allow(world, (from, to) -> from != one);
   }

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BiFunction;
 
 /** Whom a fault befalls. */
 public final class Victims {
@@ -31,5 +32,10 @@ public final class Victims {
       Collections.swap(all, i, chance.below(i + 1));
     }
     return all;
+  }
+
+  /** The fault that does this to one member, often the leader. */
+  public static Fault oftenLeader(BiFunction<Cluster<?>, Machine, Runnable> fault) {
+    return (world, chance) -> fault.apply(world, often(world, chance));
   }
 }

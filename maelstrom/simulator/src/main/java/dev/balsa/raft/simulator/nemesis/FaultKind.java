@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.nemesis;
 
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.fault.Ambush;
 import dev.balsa.raft.simulator.fault.ApplyFaults;
 import dev.balsa.raft.simulator.fault.ClockFaults;
@@ -13,8 +14,10 @@ import dev.balsa.raft.simulator.fault.MemberFaults;
 import dev.balsa.raft.simulator.fault.MembershipFaults;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.RepairFaults;
+import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.mistake.Mistake;
+import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import dev.balsa.raft.simulator.sharded.Deployment;
 import dev.balsa.raft.simulator.sharded.Drill;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
@@ -29,6 +32,7 @@ import dev.balsa.raft.simulator.story.NetworkStories;
 import dev.balsa.raft.simulator.story.Story;
 import dev.balsa.raft.simulator.story.Upgrade;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -40,19 +44,19 @@ import java.util.stream.Stream;
 public enum FaultKind {
   // Messages.
   DELAY(seldom(), seconds(), NetworkFaults::delay),
-  LOSS(seldom(), seconds(), NetworkFaults::loss),
-  DUPLICATION(seldom(), seconds(), NetworkFaults::duplication),
+  LOSS(seldom(), seconds(), NetworkFaults.mishap(Mishap.LOSS, 2, 1_000)),
+  DUPLICATION(seldom(), seconds(), NetworkFaults.mishap(Mishap.DUPLICATE, 2, 1_000)),
   REORDERING(seldom(), seconds(), NetworkFaults::reordering),
-  STRAYS(seldom(), seconds(), NetworkFaults::strays),
-  CORRUPTION(seldom(), seconds(), NetworkFaults::corruption),
+  STRAYS(seldom(), seconds(), NetworkFaults.mishap(Mishap.STRAY, 10, 1_000)),
+  CORRUPTION(seldom(), seconds(), NetworkFaults.mishap(Mishap.CORRUPTION, 10, 1_000)),
   OLD_MESSAGES(seldom(), moment(), NetworkFaults::oldMessages),
   CONNECTION_RESET(often(), moment(), NetworkFaults::connectionReset),
-  BROKEN_SNAPSHOTS(seldom(), seconds(), NetworkFaults::brokenSnapshots),
+  BROKEN_SNAPSHOTS(seldom(), seconds(), NetworkFaults.mishap(Mishap.BROKEN_TRANSFER, 2, 20)),
 
   // Who can reach whom.
-  ISOLATION(often(), briefly(), NetworkFaults::isolation),
-  DEAFNESS(often(), briefly(), NetworkFaults::deafness),
-  MUTENESS(often(), briefly(), NetworkFaults::muteness),
+  ISOLATION(often(), briefly(), Victims.oftenLeader(NetworkFaults::isolate)),
+  DEAFNESS(often(), briefly(), Victims.oftenLeader(NetworkFaults::deafen)),
+  MUTENESS(often(), briefly(), Victims.oftenLeader(NetworkFaults::mute)),
   HALVES(often(), briefly(), NetworkFaults::halves),
   RANDOM_CUTS(often(), briefly(), NetworkFaults::randomCuts),
   MAJORITY_RING(seldom(), briefly(), NetworkFaults::majorityRing),
@@ -83,16 +87,16 @@ public enum FaultKind {
   // Disks.
   SLOW_DISK(often(), seconds(), DiskFaults::slow),
   STALLED_DISK(seldom(), briefly(), DiskFaults::stall),
-  WRITE_ERROR(seldom(), moment(), DiskFaults::writeError),
-  SYNC_ERROR(seldom(), moment(), DiskFaults::syncError),
-  READ_ERROR(seldom(), moment(), DiskFaults::readError),
+  WRITE_ERROR(seldom(), moment(), DiskFaults.error(Operation.WRITE)),
+  SYNC_ERROR(seldom(), moment(), DiskFaults.error(Operation.FORCE)),
+  READ_ERROR(seldom(), moment(), DiskFaults.error(Operation.READ)),
   SHORT_WRITES(seldom(), briefly(), DiskFaults::shortWrites),
   FULL_DISK(seldom(), seconds(), DiskFaults::full),
-  ROT(seldom(), moment(), DiskFaults::rot),
-  BAD_SECTOR(seldom(), moment(), DiskFaults::badSector),
-  ZEROED_SECTOR(seldom(), moment(), DiskFaults::zeroedSector),
-  LOST_FILE(seldom(), moment(), DiskFaults::lostFile),
-  STRAY_WRITE(seldom(), moment(), DiskFaults::strayWrite),
+  ROT(seldom(), moment(), DiskFaults.damage(Damage.ROT)),
+  BAD_SECTOR(seldom(), moment(), DiskFaults.damage(Damage.UNREADABLE)),
+  ZEROED_SECTOR(seldom(), moment(), DiskFaults.damage(Damage.ZEROED)),
+  LOST_FILE(seldom(), moment(), DiskFaults.damage(Damage.REMOVED)),
+  STRAY_WRITE(seldom(), moment(), DiskFaults.damage(Damage.ASTRAY)),
   LYING_DISK(seldom(), seconds(), DiskFaults::lie),
   EMPTY_DISK(
       seldom(), moment(), service(DirectoryFaults::emptyDisk).or(shards(ShardFaults::emptyDisk))),
@@ -172,7 +176,7 @@ public enum FaultKind {
   SLOW_APPLY(seldom(), briefly(), MemberFaults::slowApply),
   LOW_BANDWIDTH(seldom(), seconds(), NetworkFaults::lowBandwidth),
   LONG_DELAY(seldom(), seconds(), NetworkFaults::longDelay),
-  SILENT_PEER(seldom(), seconds(), NetworkFaults::silentPeer),
+  SILENT_PEER(seldom(), seconds(), Victims.oftenLeader(NetworkFaults::silence)),
   CORRUPT_DATABASE(
       seldom(),
       moment(),

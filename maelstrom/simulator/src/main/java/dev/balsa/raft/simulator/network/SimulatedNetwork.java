@@ -8,7 +8,9 @@ import dev.balsa.raft.simulator.time.Trace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiPredicate;
 
 /**
@@ -25,115 +27,22 @@ public final class SimulatedNetwork {
     int boot();
   }
 
-  /**
-   * How the wires behave.
-   *
-   * @param minDelayNanos the shortest time on the way
-   * @param maxDelayNanos the longest time on the way
-   * @param lossOneIn one in how many frames is lost; 0 for none
-   * @param duplicateOneIn one in how many arrives twice; 0 for none
-   * @param strayOneIn one in how many arrives a second time much later, across restarts of both
-   *     ends; 0 for none
-   * @param corruptOneIn one in how many arrives with a bit changed; 0 for none
-   * @param breakOneIn one in how many pieces of a snapshot breaks off its transfer; 0 for none
-   * @param isOrdered whether frames overtake each other never
-   */
-  public record Conditions(
-      long minDelayNanos,
-      long maxDelayNanos,
-      long lossOneIn,
-      long duplicateOneIn,
-      long strayOneIn,
-      long corruptOneIn,
-      long breakOneIn,
-      boolean isOrdered) {
-    /** A healthy network. */
-    public static final Conditions HEALTHY = new Conditions(50_000, 500_000, 0, 0, 0, 0, 0, true);
-
-    public Conditions withMaxDelay(long nanos) {
-      return new Conditions(
-          minDelayNanos,
-          nanos,
-          lossOneIn,
-          duplicateOneIn,
-          strayOneIn,
-          corruptOneIn,
-          breakOneIn,
-          isOrdered);
-    }
-
-    public Conditions withLoss(long oneIn) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          oneIn,
-          duplicateOneIn,
-          strayOneIn,
-          corruptOneIn,
-          breakOneIn,
-          isOrdered);
-    }
-
-    public Conditions withDuplicates(long oneIn) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          lossOneIn,
-          oneIn,
-          strayOneIn,
-          corruptOneIn,
-          breakOneIn,
-          isOrdered);
-    }
-
-    public Conditions withStrays(long oneIn) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          lossOneIn,
-          duplicateOneIn,
-          oneIn,
-          corruptOneIn,
-          breakOneIn,
-          isOrdered);
-    }
-
-    public Conditions withCorruption(long oneIn) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          lossOneIn,
-          duplicateOneIn,
-          strayOneIn,
-          oneIn,
-          breakOneIn,
-          isOrdered);
-    }
-
-    public Conditions withBreaks(long oneIn) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          lossOneIn,
-          duplicateOneIn,
-          strayOneIn,
-          corruptOneIn,
-          oneIn,
-          isOrdered);
-    }
-
-    public Conditions withOrder(boolean ordered) {
-      return new Conditions(
-          minDelayNanos,
-          maxDelayNanos,
-          lossOneIn,
-          duplicateOneIn,
-          strayOneIn,
-          corruptOneIn,
-          breakOneIn,
-          ordered);
-    }
+  /** What can happen to a single frame. */
+  public enum Mishap {
+    LOSS,
+    DUPLICATE,
+    /** It arrives a second time much later, across restarts of both ends. */
+    STRAY,
+    /** It arrives with a bit changed. */
+    CORRUPTION,
+    /** A piece of a snapshot breaks off its transfer. */
+    BROKEN_TRANSFER
   }
+
+  /** The longest time on the way in a healthy network. */
+  public static final long HEALTHY_DELAY_NANOS = 500_000;
+
+  private static final long MIN_DELAY_NANOS = 50_000;
 
   /** The way from one member to another; the way back is another. */
   private static final class Wire {
@@ -195,7 +104,12 @@ public final class SimulatedNetwork {
   private final Frame[] history = new Frame[HISTORY];
 
   private long sent;
-  private Conditions conditions = Conditions.HEALTHY;
+
+  /** One in how many frames meets each mishap that is on. */
+  private final Map<Mishap, Long> mishaps = new EnumMap<>(Mishap.class);
+
+  private long maxDelayNanos = HEALTHY_DELAY_NANOS;
+  private boolean isOrdered = true;
   private final StaleReplies staleReplies;
 
   /** Called for each piece of a snapshot that is corrupted; null while none are. */
@@ -230,24 +144,50 @@ public final class SimulatedNetwork {
     endpoints[(int) id] = endpoint;
   }
 
-  public void become(Conditions conditions) {
-    this.conditions = conditions;
+  /** From now on one in so many frames meets this mishap; none if 0. */
+  public void set(Mishap mishap, long oneIn) {
+    mishaps.compute(mishap, (key, before) -> oneIn == 0 ? null : oneIn);
+  }
+
+  public boolean has(Mishap mishap) {
+    return mishaps.containsKey(mishap);
+  }
+
+  /** Draws whether the current frame meets this mishap. */
+  boolean draw(Mishap mishap) {
+    return chance.oneIn(mishaps.getOrDefault(mishap, 0L));
+  }
+
+  public void setMaxDelay(long nanos) {
+    maxDelayNanos = nanos;
+  }
+
+  /** Whether frames never overtake each other. */
+  public void setOrdered(boolean ordered) {
+    isOrdered = ordered;
+  }
+
+  /** Frames arrive soon, once and in order again. */
+  public void resetConditions() {
+    mishaps.clear();
+    maxDelayNanos = HEALTHY_DELAY_NANOS;
+    isOrdered = true;
   }
 
   /** Nothing befalls frames any more, and those that are held up arrive. Cuts stay. */
   public void heal() {
-    conditions = Conditions.HEALTHY;
+    resetConditions();
     Arrays.fill(clogged, false);
     release();
   }
 
   /** Whether frames arrive soon, once and in order, unless their wire is cut. */
   public boolean isHealthy() {
-    return conditions.equals(Conditions.HEALTHY) && !staleReplies.holdsBack() && filter == null;
-  }
-
-  public Conditions conditions() {
-    return conditions;
+    return mishaps.isEmpty()
+        && maxDelayNanos == HEALTHY_DELAY_NANOS
+        && isOrdered
+        && !staleReplies.holdsBack()
+        && filter == null;
   }
 
   private Wire wire(long from, long to) {
@@ -378,7 +318,7 @@ public final class SimulatedNetwork {
 
   /** How long something takes on its way now. */
   long drawDelay() {
-    return chance.between(conditions.minDelayNanos, conditions.maxDelayNanos);
+    return chance.between(MIN_DELAY_NANOS, maxDelayNanos);
   }
 
   /** From now on pieces of snapshots take long, or no more. */
@@ -389,11 +329,6 @@ public final class SimulatedNetwork {
   /** How long the next step of a snapshot's transfer takes. */
   long drawTransferDelay() {
     return drawDelay() + (hasSlowTransfers ? chance.between(0, MAX_PIECE_NANOS) : 0);
-  }
-
-  /** Whether the connection breaks over which a piece of a snapshot is to arrive now. */
-  boolean breaksTransfer() {
-    return chance.oneIn(conditions.breakOneIn);
   }
 
   /** From now on a bit flips in a quarter of all pieces of snapshots; null to end that. */
@@ -414,7 +349,7 @@ public final class SimulatedNetwork {
 
   /** The frame arrives ahead of any reply to what is sent now. */
   void deliverSoon(Frame frame) {
-    deliverAfter(conditions.minDelayNanos, frame);
+    deliverAfter(MIN_DELAY_NANOS, frame);
   }
 
   /** The frame arrives then, whatever has become of its connection. */
@@ -432,17 +367,17 @@ public final class SimulatedNetwork {
     if (wire.cuts > 0) {
       return;
     }
-    if (chance.oneIn(conditions.lossOneIn) || wire.flaps && chance.oneIn(2)) {
+    if (draw(Mishap.LOSS) || wire.flaps && chance.oneIn(2)) {
       trace.note("lost", frame.from(), frame.to(), "to m" + frame.to());
       return;
     }
-    Frame arriving = chance.oneIn(conditions.corruptOneIn) ? damaged(frame) : frame;
+    Frame arriving = draw(Mishap.CORRUPTION) ? damaged(frame) : frame;
     deliverLater(wire, arriving, isUrgent);
-    if (chance.oneIn(conditions.duplicateOneIn)) {
+    if (draw(Mishap.DUPLICATE)) {
       deliverLater(wire, frame, isUrgent);
     }
-    if (chance.oneIn(conditions.strayOneIn)) {
-      long delay = chance.between(conditions.maxDelayNanos, MAX_STRAY_NANOS);
+    if (draw(Mishap.STRAY)) {
+      long delay = chance.between(maxDelayNanos, MAX_STRAY_NANOS);
       scheduler.after(delay, () -> deliver(frame));
     }
   }
@@ -469,7 +404,7 @@ public final class SimulatedNetwork {
       wait = Math.min(wait, wire.urgentUntil - now + WINDOW_NANOS);
     }
     long arrival = now + drawDelay() + wire.latencyNanos + wait;
-    if (conditions.isOrdered) {
+    if (isOrdered) {
       arrival = Math.max(arrival, (overtakes ? wire.lastUrgentArrival : wire.lastArrival) + 1);
     }
     if (isUrgent) {

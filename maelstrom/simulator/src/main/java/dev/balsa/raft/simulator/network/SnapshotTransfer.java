@@ -127,7 +127,7 @@ final class SnapshotTransfer {
       throw failure[0];
     }
     requireReachable();
-    if (world.network().breaksTransfer()) {
+    if (world.network().draw(SimulatedNetwork.Mishap.BROKEN_TRANSFER)) {
       throw broken();
     }
     if (read[0] > 0) {

@@ -5,6 +5,8 @@ import dev.balsa.raft.simulator.time.Digests;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -103,25 +105,30 @@ public final class StateComparison {
       byte @Nullable [] digest,
       @Nullable String text) {
     State state = new State(member, machine);
-    if (text != null) {
-      byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-      state.digest = Digests.of(digest == null ? bytes : digest);
-      state.content =
-          bytes.length > MAX_STATE_BYTES ? Arrays.copyOf(bytes, MAX_STATE_BYTES) : bytes;
-      state.isText = true;
-    } else if (digest != null) {
+    state.isText = text != null;
+    if (text == null && digest != null) {
       state.digest = Digests.of(digest);
-    } else {
-      ByteArrayOutputStream start = new ByteArrayOutputStream();
-      StateMachine.Snapshot snapshot = machine.delegate().snapshot();
-      try {
-        state.digest = Digests.of(snapshot, start, MAX_STATE_BYTES);
-      } finally {
-        snapshot.release();
-      }
-      state.content = start.toByteArray();
+      return state;
     }
+    byte[] bytes =
+        text == null ? snapshotOf(machine.delegate()) : text.getBytes(StandardCharsets.UTF_8);
+    state.digest = Digests.of(digest == null ? bytes : digest);
+    state.content = bytes.length > MAX_STATE_BYTES ? Arrays.copyOf(bytes, MAX_STATE_BYTES) : bytes;
     return state;
+  }
+
+  /** The simulated disks hold whole snapshots in memory too. */
+  private static byte[] snapshotOf(StateMachine<?> machine) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    StateMachine.Snapshot snapshot = machine.snapshot();
+    try {
+      snapshot.writeTo(bytes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      snapshot.release();
+    }
+    return bytes.toByteArray();
   }
 
   private void keep(State state) {

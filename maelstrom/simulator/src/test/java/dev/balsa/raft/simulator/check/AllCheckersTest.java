@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Set;
@@ -19,19 +20,26 @@ class AllCheckersTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackagesOf(Checkers.class);
 
+  private static final Set<String> CALLED_BY_WORKLOADS =
+      Set.of(
+          "BoundedResources.onOpenFiles",
+          "BoundedResources.onWaiting",
+          "Configurations.onAcknowledged",
+          "Replies.onEnded",
+          "StateMachineSafety.onUndo");
+
   @Test
   void eachIsToldOfAllThatItLooksAt() {
-    Set<String> events =
-        CLASSES.get(Checker.class).getMethods().stream()
-            .map(method -> method.getName())
-            .collect(Collectors.toSet());
     Set<String> wanted = new TreeSet<>();
-    for (JavaClass checker : CLASSES.get(Checker.class).getAllSubclasses()) {
-      checker.getMethods().stream()
-          .filter(method -> events.contains(method.getName()))
-          .filter(method -> !checker.isEquivalentTo(Checkers.class))
-          .forEach(method -> wanted.add(checker.getSimpleName() + "." + method.getName()));
+    for (JavaClass checker : CLASSES) {
+      if (checker.tryGetField("verdict").isPresent() && !checker.isEquivalentTo(Checkers.class)) {
+        checker.getMethods().stream()
+            .filter(method -> method.getName().startsWith("on"))
+            .filter(method -> !method.getModifiers().contains(JavaModifier.PRIVATE))
+            .forEach(method -> wanted.add(checker.getSimpleName() + "." + method.getName()));
+      }
     }
+    wanted.removeAll(CALLED_BY_WORKLOADS);
     Set<String> told =
         CLASSES.get(Checkers.class).getMethodCallsFromSelf().stream()
             .map(call -> call.getTargetOwner().getSimpleName() + "." + call.getName())

@@ -3,7 +3,7 @@ package dev.balsa.raft.simulator.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.simulator.network.SimulatedNetwork.Conditions;
+import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import dev.balsa.raft.simulator.time.Scheduler;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.time.Trace;
@@ -46,8 +46,7 @@ class SimulatedNetworkTest {
     };
   }
 
-  private void send(Conditions conditions) {
-    network.become(conditions);
+  private void send() {
     for (int i = 0; i < FRAMES; i++) {
       byte[] bytes = {(byte) (i >> 8), (byte) i, 0, 0, 0, 0, 0, 0};
       network.send(new Frame(1, 2, bytes), false);
@@ -62,7 +61,7 @@ class SimulatedNetworkTest {
 
   @Test
   void aHealthyWireDeliversEverythingOnceAndInOrder() {
-    send(Conditions.HEALTHY);
+    send();
     deliver();
     assertThat(arrived).hasSize(FRAMES).isSorted().doesNotHaveDuplicates();
   }
@@ -80,14 +79,17 @@ class SimulatedNetworkTest {
 
   @Test
   void frameCanBeLost() {
-    send(Conditions.HEALTHY.withLoss(2));
+    network.set(Mishap.LOSS, 2);
+    send();
     deliver();
     assertThat(arrived).hasSizeBetween(400, 600).isSorted();
   }
 
   @Test
   void framesCanArriveTwiceAndOutOfOrder() {
-    send(Conditions.HEALTHY.withDuplicates(2).withOrder(false));
+    network.set(Mishap.DUPLICATE, 2);
+    network.setOrdered(false);
+    send();
     deliver();
     assertThat(arrived).hasSizeBetween(1_400, 1_600);
     assertThat(new ArrayList<>(arrived)).isNotEqualTo(arrived.stream().sorted().toList());
@@ -95,7 +97,8 @@ class SimulatedNetworkTest {
 
   @Test
   void framesCanBeDamaged() {
-    send(Conditions.HEALTHY.withCorruption(2));
+    network.set(Mishap.CORRUPTION, 2);
+    send();
     deliver();
     assertThat(arrived.size() + damaged).isEqualTo(FRAMES);
     assertThat(damaged).isGreaterThan(100);
@@ -104,7 +107,7 @@ class SimulatedNetworkTest {
   @Test
   void aCutWireDeliversNothingInThatDirectionOnly() {
     network.cut(1, 2);
-    send(Conditions.HEALTHY);
+    send();
     network.send(new Frame(2, 1, new byte[] {0, 7, 0}), false);
     deliver();
     assertThat(arrived).containsExactly(7);
@@ -115,7 +118,8 @@ class SimulatedNetworkTest {
 
   @Test
   void aConnectionEndsWithAProcessAndOnlyStraysOutliveIt() {
-    send(Conditions.HEALTHY.withStrays(10));
+    network.set(Mishap.STRAY, 10);
+    send();
     boot = 2;
     deliver();
     assertThat(arrived).hasSizeBetween(50, 200);
@@ -124,7 +128,7 @@ class SimulatedNetworkTest {
   @Test
   void whatAClogHoldsUpArrivesWithTheHealing() {
     network.clog(2, true);
-    send(Conditions.HEALTHY);
+    send();
     deliver();
     assertThat(arrived).isEmpty();
     network.heal();
@@ -135,7 +139,7 @@ class SimulatedNetworkTest {
   void aFrameWaitsForAllThatWasSentBeforeItOnALimitedLink() {
     // Ten frames of 8 bytes per second, and one second of latency.
     network.throttle(1, 2, 80, 1_000_000_000);
-    send(Conditions.HEALTHY);
+    send();
     while (scheduler.runNext(2_050_000_000L)) {
       // Those that left in the first second.
     }
