@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
+import static dev.balsa.raft.simulator.story.Story.settled;
+import static dev.balsa.raft.simulator.story.Story.story;
+
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.fault.Ambush;
@@ -23,21 +26,16 @@ import dev.balsa.raft.simulator.sharded.Drill;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ElectionStories;
-import dev.balsa.raft.simulator.story.HeldBackWrite;
-import dev.balsa.raft.simulator.story.IdleConnections;
 import dev.balsa.raft.simulator.story.LinkStories;
 import dev.balsa.raft.simulator.story.MemberStories;
 import dev.balsa.raft.simulator.story.MembershipStories;
 import dev.balsa.raft.simulator.story.NetworkStories;
-import dev.balsa.raft.simulator.story.Story;
-import dev.balsa.raft.simulator.story.Upgrade;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.IoObserver.Operation;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The fault table: every kind that a run can have, with how often and how long. */
@@ -70,7 +68,7 @@ public enum FaultKind {
   CRASH(often(), moment(), MemberFaults::crash),
   LEADER_CRASH(often(), moment(), MemberFaults::leaderCrash),
   CRASH_AT_IO(often(), moment(), MemberFaults::crashAtIo),
-  UPGRADE(rarely(), minutes(), story(Upgrade::new)),
+  UPGRADE(rarely(), minutes(), story(MemberStories::new, MemberStories::upgrade)),
   KILL_LOOP(seldom(), seconds(), MemberFaults::killLoop),
   POWER_CUT(rarely(), moment(), MemberFaults::powerCut),
   TORN_POWER_CUT(rarely(), moment(), MemberFaults::tornPowerCut),
@@ -125,9 +123,10 @@ public enum FaultKind {
   HASTY_CHANGE(rarely(), moment(), service(MembershipStories::hastyChange)),
   LEADER_REMOVAL(rarely(), moment(), service(MembershipStories::leaderRemoval)),
   STRANGER(rarely(), moment(), service(MembershipStories::stranger)),
-  OUTCAST(rarely(), minutes(), story(MembershipStories.Outcast::new)),
-  UNHEARD_PROMOTION(rarely(), minutes(), story(MembershipStories.UnheardPromotion::new)),
-  SUCCESSION(rarely(), minutes(), story(MembershipStories.Succession::new)),
+  OUTCAST(rarely(), minutes(), story(MembershipStories::new, MembershipStories::outcast)),
+  UNHEARD_PROMOTION(
+      rarely(), minutes(), story(MembershipStories::new, MembershipStories::unheardPromotion)),
+  SUCCESSION(rarely(), minutes(), story(MembershipStories::new, MembershipStories::succession)),
 
   // Leadership.
   TRANSFER(often(), moment(), service(MemberFaults::transfer).or(shards(ShardFaults::transfer))),
@@ -135,28 +134,29 @@ public enum FaultKind {
 
   // Told alone: what a cluster owes in them it owes only if nothing else is wrong, or it is a part
   // of others.
-  LOST_LEADER(soon(), minutes(), story(NetworkStories.LostLeader::new)),
-  DEAF_LEADER(soon(), minutes(), story(NetworkStories.DeafLeader::new)),
-  DEAF_FOLLOWER(soon(), minutes(), service(NetworkStories::deafFollower)),
-  MUTE_FOLLOWER(soon(), minutes(), service(NetworkStories::muteFollower)),
-  ONLY_HUB(soon(), minutes(), story(NetworkStories.Hub::new)),
-  BROKEN_TRIANGLE(soon(), minutes(), story(NetworkStories.BrokenTriangle::new)),
-  STALE_HUB(soon(), minutes(), story(NetworkStories.StaleHub::new)),
-  LONG_BRIDGE(soon(), minutes(), service(NetworkStories::longBridge)),
-  LONG_RING(soon(), minutes(), service(NetworkStories::longRing)),
-  LONG_FLAPPING(soon(), minutes(), story(NetworkStories.Flapping::new)),
-  OLD_MAIL(soon(), seconds(), story(NetworkStories.OldMail::new)),
-  STORM(soon(), minutes(), service(NetworkStories::storm)),
-  ROLLING_KILL(soon(), minutes(), story(MemberStories.RollingKill::new)),
-  PAUSED_MAJORITY(soon(), minutes(), story(MemberStories.PausedMajority::new)),
-  KILLED_FOREVER(soon(), minutes(), story(MemberStories.KilledForever::new)),
-  VAIN_TRANSFER(soon(), seconds(), story(MemberStories.VainTransfer::new)),
-  STALLED_LEADER(soon(), halfMinute(), story(MemberStories.StalledLeader::new)),
+  LOST_LEADER(soon(), minutes(), settled(NetworkStories::new, NetworkStories::lostLeader)),
+  DEAF_LEADER(soon(), minutes(), settled(NetworkStories::new, NetworkStories::deafLeader)),
+  DEAF_FOLLOWER(soon(), minutes(), settled(NetworkStories::new, NetworkStories::deafFollower)),
+  MUTE_FOLLOWER(soon(), minutes(), settled(NetworkStories::new, NetworkStories::muteFollower)),
+  ONLY_HUB(soon(), minutes(), settled(NetworkStories::new, NetworkStories::hub)),
+  BROKEN_TRIANGLE(soon(), minutes(), settled(NetworkStories::new, NetworkStories::brokenTriangle)),
+  STALE_HUB(soon(), minutes(), settled(NetworkStories::new, NetworkStories::staleHub)),
+  LONG_BRIDGE(soon(), minutes(), settled(NetworkStories::new, NetworkStories::longBridge)),
+  LONG_RING(soon(), minutes(), settled(NetworkStories::new, NetworkStories::longRing)),
+  LONG_FLAPPING(soon(), minutes(), settled(NetworkStories::new, NetworkStories::flapping)),
+  OLD_MAIL(soon(), seconds(), settled(NetworkStories::new, NetworkStories::oldMail)),
+  STORM(soon(), minutes(), settled(NetworkStories::new, NetworkStories::storm)),
+  ROLLING_KILL(soon(), minutes(), story(MemberStories::new, MemberStories::rollingKill)),
+  PAUSED_MAJORITY(soon(), minutes(), story(MemberStories::new, MemberStories::pausedMajority)),
+  KILLED_FOREVER(soon(), minutes(), story(MemberStories::new, MemberStories::killedForever)),
+  VAIN_TRANSFER(soon(), seconds(), settled(MemberStories::new, MemberStories::vainTransfer)),
+  STALLED_LEADER(soon(), halfMinute(), settled(MemberStories::new, MemberStories::stalledLeader)),
   LONG_PAUSE(soon(), halfMinute(), MemberFaults::leaderPause),
   FLOOD(soon(), moment(), service(MemberFaults::flood)),
-  IDLE_CONNECTIONS(soon(), halfMinute(), story(IdleConnections::new)),
+  IDLE_CONNECTIONS(
+      soon(), halfMinute(), settled(NetworkStories::new, NetworkStories::idleConnections)),
   CRASH_AT_SNAPSHOT(soon(), moment(), MemberFaults::crashAtSnapshot),
-  FULL_MAJORITY(soon(), halfMinute(), story(MemberStories.FullMajority::new)),
+  FULL_MAJORITY(soon(), halfMinute(), story(MemberStories::new, MemberStories::fullMajority)),
   STALE_REPLIES(soon(), minutes(), NetworkFaults::staleReplies),
   LATE_REQUESTS(soon(), seconds(), NetworkFaults::lateRequests),
   SLOW_SNAPSHOTS(soon(), minutes(), NetworkFaults::slowSnapshots),
@@ -190,19 +190,22 @@ public enum FaultKind {
   AMBUSH(soon(), seconds(), Ambush::begin),
 
   // Scenarios with bounds of their own.
-  FORWARDED_TWICE(soon(), seconds(), story(AimedStories.ForwardedTwice::new)),
-  RETRIED_READS(soon(), tenSeconds(), story(AimedStories.RetriedReads::new)),
-  RETURNING_LEARNER(soon(), halfMinute(), story(AimedStories.ReturningLearner::new)),
-  OVERTAKEN_SNAPSHOT(soon(), briefly(), story(AimedStories.OvertakenSnapshot::new)),
-  REMOVED_IN_NEWER_TERM(soon(), tenSeconds(), story(ElectionStories.RemovedInNewerTerm::new)),
-  STALE_SUFFIX(soon(), seconds(), story(ElectionStories.StaleSuffix::new)),
-  STALLED_TRANSFER(soon(), tenSeconds(), story(ElectionStories.StalledTransfer::new)),
-  HELD_BACK_WRITE(soon(), briefly(), story(HeldBackWrite::new)),
+  FORWARDED_TWICE(soon(), seconds(), story(AimedStories::new, AimedStories::forwardedTwice)),
+  RETRIED_READS(soon(), tenSeconds(), settled(AimedStories::new, AimedStories::retriedReads)),
+  RETURNING_LEARNER(soon(), halfMinute(), story(AimedStories::new, AimedStories::returningLearner)),
+  OVERTAKEN_SNAPSHOT(
+      soon(), briefly(), settled(AimedStories::new, AimedStories::overtakenSnapshot)),
+  REMOVED_IN_NEWER_TERM(
+      soon(), tenSeconds(), story(ElectionStories::new, ElectionStories::removedInNewerTerm)),
+  STALE_SUFFIX(soon(), seconds(), settled(ElectionStories::new, ElectionStories::staleSuffix)),
+  STALLED_TRANSFER(
+      soon(), tenSeconds(), story(ElectionStories::new, ElectionStories::stalledTransfer)),
+  HELD_BACK_WRITE(soon(), briefly(), story(AimedStories::new, AimedStories::heldBackWrite)),
   FULL_COPY_ON_WRITE(soon(), briefly(), DiskFaults::fullCopyOnWrite),
-  HUNG_LEADER(soon(), halfMinute(), story(LinkStories.HungLeader::new)),
-  SILENT_SENDER(soon(), halfMinute(), story(LinkStories.SilentSender::new)),
-  SLOW_CATCH_UP(soon(), halfMinute(), story(LinkStories.SlowCatchUp::new)),
-  OVERLOAD(soon(), tenSeconds(), story(LinkStories.Overload::new)),
+  HUNG_LEADER(soon(), halfMinute(), story(LinkStories::new, LinkStories::hungLeader)),
+  SILENT_SENDER(soon(), halfMinute(), settled(LinkStories::new, LinkStories::silentSender)),
+  SLOW_CATCH_UP(soon(), halfMinute(), story(LinkStories::new, LinkStories::slowCatchUp)),
+  OVERLOAD(soon(), tenSeconds(), settled(LinkStories::new, LinkStories::overload)),
 
   // Procedures: an operator's work of several steps. They run one after the other.
   EMPTY_MEMBERS(soon(), moment(), Mistake.EMPTY_MEMBERS),
@@ -281,10 +284,6 @@ public enum FaultKind {
   private static Fault service(BiFunction<World<?>, SeededRandom, Runnable> fault) {
     return (cluster, chance) ->
         cluster instanceof World<?> world ? fault.apply(world, chance) : null;
-  }
-
-  private static Fault story(Supplier<Story> story) {
-    return service((world, chance) -> story.get().begin(world, chance));
   }
 
   /** A fault that needs the hosts of a {@link Deployment}. */

@@ -11,42 +11,38 @@ import org.jspecify.annotations.NullMarked;
 
 /** Scenarios that lose selected messages around a change of leader. */
 @NullMarked
-public final class ElectionStories {
-  private ElectionStories() {}
+public final class ElectionStories extends Story {
 
   /** A member reaches a newer term unnoticed, is removed, and then answers the leader. */
-  public static final class RemovedInNewerTerm extends SettledStory {
-    @Override
-    boolean applies(SimulatedMember<?> leader) {
-      return leader.view().membership().voters().size() >= 3;
+  public boolean removedInNewerTerm() {
+    SimulatedMember<?> leader = settledLeader();
+    if (leader == null || leader.view().membership().voters().size() < 3) {
+      return false;
     }
+    long id = anyFollower(leader).id();
+    long term = leader.view().term();
+    drop(
+        message ->
+            message.from() == id
+                && message.term() > term
+                && (leader.view().membership().contains(id)
+                    || !(message instanceof AppendEntriesResponse)));
+    world.operator().keep(id);
+    repairLater(() -> world.operator().release(id));
+    // The target of a transfer raises its term without a pre-vote.
+    leader.run(
+        () -> {
+          var unused = leader.node().transferLeadership(id);
+        });
+    after(timeouts(2), () -> remove(id));
+    return true;
+  }
 
-    @Override
-    void tell(SimulatedMember<?> leader) {
-      long id = anyFollower(leader).id();
-      long term = leader.view().term();
-      drop(
-          message ->
-              message.from() == id
-                  && message.term() > term
-                  && (leader.view().membership().contains(id)
-                      || !(message instanceof AppendEntriesResponse)));
-      world.operator().keep(id);
-      repairLater(() -> world.operator().release(id));
-      // The target of a transfer raises its term without a pre-vote.
-      leader.run(
-          () -> {
-            var unused = leader.node().transferLeadership(id);
-          });
-      after(timeouts(2), () -> remove(id));
-    }
-
-    private void remove(long id) {
-      MembershipPlan plan = plan();
-      if (plan != null && plan.voters().contains(id)) {
-        plan.remove(id);
-        carryOut(plan);
-      }
+  private void remove(long id) {
+    MembershipPlan plan = plan();
+    if (plan != null && plan.voters().contains(id)) {
+      plan.remove(id);
+      carryOut(plan);
     }
   }
 
@@ -54,32 +50,26 @@ public final class ElectionStories {
    * A deposed leader returns with uncommitted entries and gets only empty appends. These match its
    * log without truncating it.
    */
-  public static final class StaleSuffix extends SettledStory {
-    @Override
-    void tell(SimulatedMember<?> leader) {
-      Runnable reconnect = NetworkFaults.isolate(world, leader);
-      repairLater(reconnect);
-      write(leader);
-      drop(
-          message ->
-              message.to() == leader.id()
-                  && message instanceof AppendEntries append
-                  && !append.entries().isEmpty());
-      requireSuccessor(leader, SOMEDAY, next -> reconnect.run());
-    }
+  public void staleSuffix(SimulatedMember<?> leader) {
+    Runnable reconnect = NetworkFaults.isolate(world, leader);
+    repairLater(reconnect);
+    write(leader);
+    drop(
+        message ->
+            message.to() == leader.id()
+                && message instanceof AppendEntries append
+                && !append.entries().isEmpty());
+    requireSuccessor(leader, SOMEDAY, next -> reconnect.run());
   }
 
   /** The leader's disk stalls, and its transfer of leadership is lost. */
-  public static final class StalledTransfer extends Story {
-    @Override
-    boolean tell() {
-      Runnable end = new MemberStories.StalledLeader().begin(world, chance);
-      if (end == null) {
-        return false;
-      }
-      repairLater(end);
-      drop(TimeoutNow.class::isInstance);
-      return true;
+  public boolean stalledTransfer() {
+    Runnable end = settled(MemberStories::new, MemberStories::stalledLeader).begin(world, chance);
+    if (end == null) {
+      return false;
     }
+    repairLater(end);
+    drop(TimeoutNow.class::isInstance);
+    return true;
   }
 }

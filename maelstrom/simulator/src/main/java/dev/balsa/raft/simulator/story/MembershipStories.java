@@ -12,13 +12,14 @@ import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.time.SeededRandom;
 
 /** Changes of membership at the worst moments, as they went wrong in other systems. */
-public final class MembershipStories {
+public final class MembershipStories extends Story {
   /** A step of a change takes from a write to a few messages. */
   private static final long SHORTEST_STEP = 1_000;
 
   private static final long LONGEST_STEP = 100_000_000;
 
-  private MembershipStories() {}
+  private SimulatedMember<?> outcast;
+  private IdSet old;
 
   private static Runnable anyChange(World<?> world, SeededRandom chance) {
     return switch (chance.below(6)) {
@@ -80,38 +81,33 @@ public final class MembershipStories {
   }
 
   /** A member is removed, does not hear of it, and campaigns for as long as it runs. */
-  public static final class Outcast extends Story {
-    private SimulatedMember<?> outcast;
-
-    @Override
-    boolean tell() {
-      MembershipPlan plan = plan();
-      if (plan == null || plan.voters().size() < 3) {
-        return false;
-      }
-      long leader = world.leader().id();
-      long id = any(plan.voters(), voter -> voter != leader);
-      outcast = world.member(id);
-      plan.remove(id);
-      Runnable reconnect = NetworkFaults.isolate(world, outcast);
-      repairLater(reconnect);
-      if (!carryOut(plan)) {
-        reconnect.run();
-        return false;
-      }
-      world.operator().keep(id);
-      repairLater(() -> world.operator().release(id));
-      after(timeouts(SOMEDAY), () -> comeBack(reconnect));
-      return true;
+  public boolean outcast() {
+    MembershipPlan plan = plan();
+    if (plan == null || plan.voters().size() < 3) {
+      return false;
     }
-
-    private void comeBack(Runnable reconnect) {
+    long leader = world.leader().id();
+    long id = any(plan.voters(), voter -> voter != leader);
+    outcast = world.member(id);
+    plan.remove(id);
+    Runnable reconnect = NetworkFaults.isolate(world, outcast);
+    repairLater(reconnect);
+    if (!carryOut(plan)) {
       reconnect.run();
-      SimulatedMember<?> leader = world.leader();
-      boolean isOut = !world.checkers().configurations().committed().contains(outcast.id());
-      if (leader != null && isOut) {
-        requireSteady(leader, "m" + outcast.id() + " was removed and campaigns");
-      }
+      return false;
+    }
+    world.operator().keep(id);
+    repairLater(() -> world.operator().release(id));
+    after(timeouts(SOMEDAY), () -> comeBack(reconnect));
+    return true;
+  }
+
+  private void comeBack(Runnable reconnect) {
+    reconnect.run();
+    SimulatedMember<?> leader = world.leader();
+    boolean isOut = !world.checkers().configurations().committed().contains(outcast.id());
+    if (leader != null && isOut) {
+      requireSteady(leader, "m" + outcast.id() + " was removed and campaigns");
     }
   }
 
@@ -119,69 +115,61 @@ public final class MembershipStories {
    * A learner is promoted, the leader falls silent, and the learner has not heard of it: the others
    * may need its vote.
    */
-  public static final class UnheardPromotion extends Story {
-    @Override
-    boolean tell() {
-      promote();
-      return true;
-    }
+  public boolean unheardPromotion() {
+    promote();
+    return true;
+  }
 
-    private void promote() {
-      MembershipPlan plan = plan();
-      long learner = plan == null ? 0 : any(plan.learners(), id -> true);
-      if (learner == 0) {
-        if (plan != null) {
-          world.operator().admit(chance, plan::addLearner);
-          carryOut(plan);
-        }
-        after(LOOK_AGAIN, this::promote);
-        return;
+  private void promote() {
+    MembershipPlan plan = plan();
+    long learner = plan == null ? 0 : any(plan.learners(), id -> true);
+    if (learner == 0) {
+      if (plan != null) {
+        world.operator().admit(chance, plan::addLearner);
+        carryOut(plan);
       }
-      SimulatedMember<?> leader = world.leader();
-      Runnable reconnect = NetworkFaults.cut(world, leader, world.member(learner));
-      repairLater(reconnect);
-      plan.promote(learner);
-      if (carryOut(plan)) {
-        after(chance.logUniform(SHORTEST_STEP, LONGEST_STEP), () -> silence(leader));
-      } else {
-        reconnect.run();
-        after(LOOK_AGAIN, this::promote);
-      }
+      after(LOOK_AGAIN, this::promote);
+      return;
     }
-
-    private void silence(SimulatedMember<?> leader) {
-      if (!leader.isRunning()) {
-        return;
-      }
-      leader.pause();
-      repairLater(leader::resume);
-      requireSuccessor(leader, SOMEDAY, next -> leader.resume());
+    SimulatedMember<?> leader = world.leader();
+    Runnable reconnect = NetworkFaults.cut(world, leader, world.member(learner));
+    repairLater(reconnect);
+    plan.promote(learner);
+    if (carryOut(plan)) {
+      after(chance.logUniform(SHORTEST_STEP, LONGEST_STEP), () -> silence(leader));
+    } else {
+      reconnect.run();
+      after(LOOK_AGAIN, this::promote);
     }
   }
 
+  private void silence(SimulatedMember<?> leader) {
+    if (!leader.isRunning()) {
+      return;
+    }
+    leader.pause();
+    repairLater(leader::resume);
+    requireSuccessor(leader, SOMEDAY, next -> leader.resume());
+  }
+
   /** All who vote are replaced, one after the other. */
-  public static final class Succession extends Story {
-    private IdSet old;
-
-    @Override
-    boolean tell() {
-      MembershipPlan plan = plan();
-      if (plan == null) {
-        return false;
-      }
-      old = plan.voters();
-      replaceNext();
-      return true;
+  public boolean succession() {
+    MembershipPlan plan = plan();
+    if (plan == null) {
+      return false;
     }
+    old = plan.voters();
+    replaceNext();
+    return true;
+  }
 
-    private void replaceNext() {
-      MembershipPlan plan = plan();
-      long next = plan == null ? 0 : any(plan.voters(), old::contains);
-      if (next != 0) {
-        MembershipFaults.replace(chance, plan, world.operator(), next);
-        carryOut(plan);
-      }
-      after(chance.logUniform(LONGEST_STEP, 10 * LONGEST_STEP), this::replaceNext);
+  private void replaceNext() {
+    MembershipPlan plan = plan();
+    long next = plan == null ? 0 : any(plan.voters(), old::contains);
+    if (next != 0) {
+      MembershipFaults.replace(chance, plan, world.operator(), next);
+      carryOut(plan);
     }
+    after(chance.logUniform(LONGEST_STEP, 10 * LONGEST_STEP), this::replaceNext);
   }
 }

@@ -9,14 +9,17 @@ import dev.balsa.raft.simulator.cluster.MembershipPlan;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /** A fault of several steps, each some time after the one before; none once it has ended. */
@@ -37,17 +40,38 @@ public abstract class Story {
   private final List<Runnable> repairs = new ArrayList<>();
   private boolean ended;
 
-  /** The first step; false if the story cannot be told now. */
-  abstract boolean tell();
-
-  /** Tells it; returns what ends it, null if it cannot be told now. */
-  public final Runnable begin(World<?> world, SeededRandom chance) {
-    this.world = world;
-    this.chance = chance;
-    return tell() ? this::end : null;
+  /**
+   * The fault that runs a scenario on a new instance of its class.
+   *
+   * @param firstStep returns false if the scenario cannot run now
+   */
+  public static <S extends Story> Fault story(Supplier<S> instances, Predicate<S> firstStep) {
+    return (cluster, chance) -> {
+      if (!(cluster instanceof World<?> world)) {
+        return null;
+      }
+      S story = instances.get();
+      story.world = world;
+      story.chance = chance;
+      return firstStep.test(story) ? story::end : null;
+    };
   }
 
-  private void end() {
+  /** The same for a scenario that begins only when all members follow one leader, which it gets. */
+  public static <S extends Story> Fault settled(
+      Supplier<S> instances, BiConsumer<S, SimulatedMember<?>> firstStep) {
+    return story(
+        instances,
+        story -> {
+          SimulatedMember<?> leader = story.settledLeader();
+          if (leader != null) {
+            firstStep.accept(story, leader);
+          }
+          return leader != null;
+        });
+  }
+
+  final void end() {
     ended = true;
     repairs.forEach(Runnable::run);
   }
@@ -82,7 +106,7 @@ public abstract class Story {
 
   /** So many election timeouts. Each member draws its own, from that to twice as long. */
   final long timeouts(int count) {
-    return (long) count * world.options().electionTicks() * Settings.TICK_NANOS;
+    return world.timeouts(count);
   }
 
   /** The leader, if everybody else follows it; null otherwise. */
