@@ -242,8 +242,7 @@ public final class Faults {
    */
   public Faults only(String... strikes) {
     Faults schedule = exactly(strikes);
-    return new Faults(
-        schedule.enabled, schedule.plan, mustRecover, mix, playsOperator, withoutPreVote, focus);
+    return with(schedule.enabled, schedule.plan);
   }
 
   /**
@@ -294,9 +293,15 @@ public final class Faults {
   Faults withPreset() {
     Predicate<FaultKind> fits = kind -> !kind.isUndetectable();
     Plan fitting = (seed, nanos) -> plan.draw(seed, nanos).filter(one -> fits.test(one.kind()));
-    Mix preset = mix.with(100, Feature.PRESET);
-    return new Faults(
-        enabled.and(fits), fitting, mustRecover, preset, playsOperator, withoutPreVote, focus);
+    return with(enabled.and(fits), fitting).with(mix.with(100, Feature.PRESET));
+  }
+
+  private Faults with(Predicate<FaultKind> kinds, Plan strikes) {
+    return new Faults(kinds, strikes, mustRecover, mix, playsOperator, withoutPreVote, focus);
+  }
+
+  private Faults with(Focus area) {
+    return new Faults(enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, area);
   }
 
   private Faults with(Mix features) {
@@ -318,7 +323,7 @@ public final class Faults {
   public Faults focusedOn(String profile) {
     for (Focus each : Focus.values()) {
       if (each.profile().equals(profile)) {
-        return new Faults(enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, each);
+        return with(each);
       }
     }
     throw new IllegalArgumentException(
@@ -342,14 +347,8 @@ public final class Faults {
                     always.stream(),
                     Arrays.stream(others).filter(kind -> !chance.fork("has " + kind).oneIn(3)))
                 .flatMap(kind -> kind.strikes(chance, horizon));
-    return new Faults(
-        kind -> always.contains(kind) || List.of(others).contains(kind),
-        plan,
-        true,
-        Mix.NONE,
-        false,
-        false,
-        focus);
+    return new Faults(kind -> always.contains(kind) || List.of(others).contains(kind), plan)
+        .with(focus);
   }
 
   /**
@@ -372,14 +371,7 @@ public final class Faults {
           }
           return Stream.concat(plan.draw(chance, horizon), strikes.stream());
         };
-    return new Faults(
-        enabled.or(List.of(kinds)::contains),
-        rounds,
-        mustRecover,
-        mix,
-        playsOperator,
-        withoutPreVote,
-        focus);
+    return with(enabled.or(List.of(kinds)::contains), rounds);
   }
 
   /** Whether the members run with repair on. */

@@ -188,7 +188,7 @@ public final class ShardedSimulation<R> {
         run.settle();
       }
     } catch (RuntimeException | AssertionError e) {
-      cluster.verdict().violated(Property.NO_FAILURE, Verdict.describe(e));
+      cluster.violated(Property.NO_FAILURE, Verdict.describe(e));
     }
     return SeedResult.of(seed, cluster, faults, nemesis, run.judgement())
         .with(run.events(), run.timeline());

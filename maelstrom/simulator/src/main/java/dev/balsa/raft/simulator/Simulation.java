@@ -276,7 +276,7 @@ public final class Simulation<R> {
     Judgement judgement = world.conversation().judge(world.checkers().machines().commands());
     if (judgement.violation() != null) {
       Verdict.Violation violation = judgement.violation();
-      world.verdict().violated(violation.property(), violation.detail());
+      world.violated(violation.property(), violation.detail());
     }
     return judgement;
   }

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import java.time.Duration;
@@ -33,14 +32,14 @@ class OperatorTest {
                 .toList());
     assertThat(report.marks())
         .containsKeys(
-            OperatorMark.FOUNDED_TWICE.toString(),
-            OperatorMark.FOUNDINGS_MEET.toString(),
-            OperatorMark.NO_PROOF.toString(),
-            OperatorMark.SECOND_PROCESS_REFUSED.toString(),
-            OperatorMark.OLD_DISK_RETURNS.toString(),
-            OperatorMark.OLDER_COPY_VOTES.toString(),
-            RepairMark.LOG_REPLACED.toString(),
-            RepairMark.FULL_AT_FINDING.toString());
+            Situation.FOUNDED_TWICE.toString(),
+            Situation.FOUNDINGS_MEET.toString(),
+            Situation.NO_PROOF.toString(),
+            Situation.SECOND_PROCESS_REFUSED.toString(),
+            Situation.OLD_DISK_RETURNS.toString(),
+            Situation.OLDER_COPY_VOTES.toString(),
+            Situation.LOG_REPLACED.toString(),
+            Situation.FULL_AT_FINDING.toString());
 
     String reason = Excuse.SECOND_FOUNDING.toString().substring(Excuse.PREFIX.length());
     assertThat(report.excused())

@@ -4,7 +4,7 @@ package dev.balsa.raft.simulator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.simulator.coverage.Marks;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.tool.BuiltIn;
 import java.time.Duration;
 import java.util.Set;
@@ -38,18 +38,18 @@ class RepairTest {
   void membersRepairEachOtherWithNoOperator() {
     assertThat(run("repair", BuiltIn.PLAIN, 8).marks())
         .containsKeys(
-            RepairMark.ENTRIES_REPAIRED.toString(),
-            RepairMark.SNAPSHOT_REPAIRED.toString(),
-            RepairMark.STATE_REPAIRED.toString(),
-            RepairMark.QUORUM_CORRUPT.toString(),
-            RepairMark.FULL_AT_FINDING.toString(),
-            RepairMark.SET_ASIDE.toString());
+            Situation.ENTRIES_REPAIRED.toString(),
+            Situation.SNAPSHOT_REPAIRED.toString(),
+            Situation.STATE_REPAIRED.toString(),
+            Situation.QUORUM_CORRUPT.toString(),
+            Situation.FULL_AT_FINDING.toString(),
+            Situation.SET_ASIDE.toString());
   }
 
   @Test
   void fiveMembersWithDurableStateMachinesRepairEachOther() {
     assertThat(run("repair-5", BuiltIn.DURABLE, 2).marks())
-        .containsKey(RepairMark.STATE_REPAIRED.toString());
+        .containsKey(Situation.STATE_REPAIRED.toString());
   }
 
   @Test
@@ -57,11 +57,11 @@ class RepairTest {
     // Few seeds lose a quorum, and which do changes with the code.
     Set<String> marks = new TreeSet<>();
     for (long first = 1;
-        first < 60 && !marks.contains(RepairMark.QUORUM_LOST.toString());
+        first < 60 && !marks.contains(Situation.QUORUM_LOST.toString());
         first += 6) {
       marks.addAll(run("repair-beyond", BuiltIn.PLAIN, first, 6).marks().keySet());
     }
-    assertThat(marks).contains(RepairMark.QUORUM_LOST.toString(), RepairMark.BLOCKED.toString());
+    assertThat(marks).contains(Situation.QUORUM_LOST.toString(), Situation.BLOCKED.toString());
   }
 
   @Test

@@ -2,7 +2,9 @@
 package dev.balsa.raft.simulator.check;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 
 /**
  * Holds the first violation of a run. Noted rather than thrown: checkers are called from within the
@@ -118,5 +120,10 @@ public final class Verdict {
   /** The first violation, null if there is none so far. */
   public Violation violation() {
     return first;
+  }
+
+  /** The failure, followed by its causes. */
+  public static Stream<Throwable> causes(Throwable failure) {
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
   }
 }

@@ -48,15 +48,13 @@ final class Attempts<M extends Machine, T> {
 
   void attempt(M at) {
     int attempt = ended;
-    cluster
-        .scheduler()
-        .after(
-            ATTEMPT_NANOS,
-            () -> {
-              if (ended == attempt) {
-                onFailed(new OutcomeUnknownException("no reply in time"));
-              }
-            });
+    cluster.schedule(
+        ATTEMPT_NANOS,
+        () -> {
+          if (ended == attempt) {
+            onFailed(new OutcomeUnknownException("no reply in time"));
+          }
+        });
     clients.attempt(
         operation,
         at,
@@ -92,17 +90,15 @@ final class Attempts<M extends Machine, T> {
     }
     long pause =
         chance.logUniform(retries.minPauseMillis() * MILLI, retries.maxPauseMillis() * MILLI);
-    cluster
-        .scheduler()
-        .after(
-            pause,
-            () -> {
-              if (clients.mayRetry()) {
-                retry(failure);
-              } else {
-                giveUp.run();
-              }
-            });
+    cluster.schedule(
+        pause,
+        () -> {
+          if (clients.mayRetry()) {
+            retry(failure);
+          } else {
+            giveUp.run();
+          }
+        });
   }
 
   private void retry(Throwable failure) {

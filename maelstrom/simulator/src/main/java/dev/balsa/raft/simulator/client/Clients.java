@@ -152,7 +152,7 @@ public abstract class Clients<M extends Machine> {
           leftOfBurst > 0
               ? own.logUniform(MILLI / 10, 20 * MILLI)
               : nanosUntilWanted() + own.logUniform(MILLI, pace.maxRestMillis() * MILLI);
-      cluster.scheduler().after(nanos, this::act);
+      cluster.schedule(nanos, this::act);
     }
 
     private void act() {
@@ -171,7 +171,7 @@ public abstract class Clients<M extends Machine> {
       Operation<M, ?> operation = next(own, id, host);
       if (operation.retries() == null) {
         long patience = host.isPaused() ? 0 : pace.patienceMillis() * MILLI;
-        cluster.scheduler().after(patience, () -> finish(number, false));
+        cluster.schedule(patience, () -> finish(number, false));
       }
       call(operation, host, succeeded -> finish(number, succeeded));
     }

@@ -70,9 +70,7 @@ public final class Requests {
               .trace()
               .note("end", at.id(), what.hashCode() + (failure == null ? 0 : 1), what + how);
           if (failure != null && !(failure instanceof RaftException)) {
-            cluster
-                .verdict()
-                .violated(Property.OUTCOMES, what + " ended with " + Verdict.describe(failure));
+            cluster.violated(Property.OUTCOMES, what + " ended with " + Verdict.describe(failure));
           }
           then.accept(result, failure);
         };

@@ -48,15 +48,13 @@ final class LeaseScenario {
   }
 
   private void after(long nanos, Runnable action) {
-    world
-        .scheduler()
-        .after(
-            nanos,
-            () -> {
-              if (world.isOpen()) {
-                action.run();
-              }
-            });
+    world.schedule(
+        nanos,
+        () -> {
+          if (world.isOpen()) {
+            action.run();
+          }
+        });
   }
 
   private void set(LeaseReads settings) {
@@ -120,7 +118,7 @@ final class LeaseScenario {
               () -> {
                 // The answers arrive late.
                 leader.delayReceiving(length / 2);
-                world.scheduler().after(2 * MILLI, () -> leader.delayReceiving(0));
+                world.schedule(2 * MILLI, () -> leader.delayReceiving(0));
                 after(2 * MILLI, partition);
               });
       case 4 -> {
@@ -227,17 +225,15 @@ final class LeaseScenario {
             .thenAccept(
                 index -> {
                   if (index < committed && member.isRunning()) {
-                    world
-                        .verdict()
-                        .violated(
-                            Property.LINEARIZABILITY,
-                            "stale read: m"
-                                + member.id()
-                                + " reads at index "
-                                + index
-                                + ", and "
-                                + committed
-                                + " was committed before the call");
+                    world.violated(
+                        Property.LINEARIZABILITY,
+                        "stale read: m"
+                            + member.id()
+                            + " reads at index "
+                            + index
+                            + ", and "
+                            + committed
+                            + " was committed before the call");
                   }
                 });
   }

@@ -17,7 +17,7 @@ import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -118,7 +118,7 @@ public final class MemberRepair {
     if (isIntact() && !member.disk().isDoubtful()) {
       violated("gives up a log whose term, vote and entry identities are intact");
     }
-    world.marks().on(isOlderCopy() ? RepairMark.COPY_DETECTED : RepairMark.LOG_REPLACED);
+    world.marks().on(isOlderCopy() ? Situation.COPY_DETECTED : Situation.LOG_REPLACED);
     enter(Stage.REPLACEMENT);
   }
 
@@ -171,18 +171,18 @@ public final class MemberRepair {
       reported = status.missing();
     }
     if (status.phase() == RepairStatus.Phase.BLOCKED) {
-      world.marks().on(RepairMark.BLOCKED);
+      world.marks().on(Situation.BLOCKED);
     } else if (status.phase() == RepairStatus.Phase.REPAIRED) {
-      world.marks().on(status.group() > Observed.GROUP ? RepairMark.OTHER_GROUP : markOf(status));
+      world.marks().on(status.group() > Observed.GROUP ? Situation.OTHER_GROUP : markOf(status));
     }
   }
 
-  private static RepairMark markOf(RepairStatus status) {
+  private static Situation markOf(RepairStatus status) {
     return switch (status.kind()) {
-      case ENTRIES -> RepairMark.ENTRIES_REPAIRED;
-      case SNAPSHOT -> RepairMark.SNAPSHOT_REPAIRED;
-      case LOG_FILE -> RepairMark.LOG_FILE_REPAIRED;
-      case STATE -> RepairMark.STATE_REPAIRED;
+      case ENTRIES -> Situation.ENTRIES_REPAIRED;
+      case SNAPSHOT -> Situation.SNAPSHOT_REPAIRED;
+      case LOG_FILE -> Situation.LOG_FILE_REPAIRED;
+      case STATE -> Situation.STATE_REPAIRED;
     };
   }
 
@@ -224,9 +224,7 @@ public final class MemberRepair {
       if (index > view.commit()
           && index <= view.durableIndex()
           && reported.stream().anyMatch(range -> range.first() <= index && index <= range.last())) {
-        world
-            .verdict()
-            .violated(Property.CANDIDACY, member.observed() + " campaigns with corrupt " + entry);
+        world.violated(Property.CANDIDACY, member.observed() + " campaigns with corrupt " + entry);
       }
     }
   }
@@ -237,7 +235,7 @@ public final class MemberRepair {
    */
   boolean intercepts(Message message) {
     if (isOlderCopy() && isLetIn && isPromise(message)) {
-      world.marks().on(RepairMark.COPY_UNDETECTABLE);
+      world.marks().on(Situation.COPY_UNDETECTABLE);
       world.marks().on(Excuse.COPY_EMPTIED);
       mustBeEmptied = true;
     }
@@ -253,6 +251,6 @@ public final class MemberRepair {
   }
 
   private void violated(String what) {
-    world.verdict().violated(Property.IDENTITY, member.observed() + " " + what);
+    world.violated(Property.IDENTITY, member.observed() + " " + what);
   }
 }

@@ -13,7 +13,7 @@ import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.simulator.check.NodeView;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.LeaderCallbacks;
@@ -191,7 +191,7 @@ final class MemberRun<R> extends Program {
     if (world.repairs() && event instanceof TraceEvent.Dropped dropped) {
       // A lost directory's messages are dropped for reasons that are excluded otherwise.
       if (dropped.violation().kind() == PeerViolation.Kind.LOST_ENTRIES) {
-        world.marks().on(RepairMark.LOST_ENTRIES);
+        world.marks().on(Situation.LOST_ENTRIES);
       }
     } else if (!observed.isLater()) {
       world.marks().on(view, event);

@@ -114,11 +114,9 @@ public final class Operator<R> {
           || !entry.id().equals(result.id())
           || isHalfway
           || !unrepaired(result.voters()).equals(unrepaired(voters))) {
-        world
-            .verdict()
-            .violated(
-                Property.OUTCOMES,
-                "voters " + voters + " were asked for; " + result + " came, and " + entry);
+        world.violated(
+            Property.OUTCOMES,
+            "voters " + voters + " were asked for; " + result + " came, and " + entry);
       }
     }
   }
@@ -154,7 +152,7 @@ public final class Operator<R> {
   }
 
   public void begin() {
-    world.scheduler().after(LOOK_NANOS, this::look);
+    world.schedule(LOOK_NANOS, this::look);
   }
 
   private Configurations configurations() {
@@ -224,7 +222,7 @@ public final class Operator<R> {
       newcomer.disk().crashAt(Operation.MAKE_DIRECTORY, CrashMode.LOSE_ALL);
     }
     if (chance.oneIn(4)) {
-      world.scheduler().after(chance.between(0, LONGEST_DELAY), newcomer::start);
+      world.schedule(chance.between(0, LONGEST_DELAY), newcomer::start);
     } else {
       newcomer.start();
     }
@@ -270,7 +268,7 @@ public final class Operator<R> {
     Runnable action = onNextElection;
     onNextElection = null;
     if (action != null) {
-      world.scheduler().after(0, () -> ifOpen(action));
+      world.schedule(0, () -> ifOpen(action));
     }
   }
 
@@ -389,18 +387,16 @@ public final class Operator<R> {
   // ---------------------------------------------------------------- what is done unasked
 
   private void look() {
-    world.scheduler().after(LOOK_NANOS, this::look);
+    world.schedule(LOOK_NANOS, this::look);
     requests.removeIf(Request::isDecided);
     int level = configurations().committed().featureLevel();
     if (level < featureLevel) {
-      world.verdict().violated(Property.OUTCOMES, "the feature level fell to " + level);
+      world.violated(Property.OUTCOMES, "the feature level fell to " + level);
     }
     featureLevel = level;
     for (long id : turnedAway) {
       if (configurations().committed().contains(id)) {
-        world
-            .verdict()
-            .violated(Property.OUTCOMES, "member " + id + " was refused, and is a member now");
+        world.violated(Property.OUTCOMES, "member " + id + " was refused, and is a member now");
       }
     }
     List.copyOf(world.members()).forEach(this::maybeRetire);

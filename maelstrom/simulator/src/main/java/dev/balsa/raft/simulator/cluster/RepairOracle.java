@@ -11,7 +11,7 @@ import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.DiskContents;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +26,7 @@ import org.jspecify.annotations.NullMarked;
  * injected faults and the disks, never by what members report.
  */
 @NullMarked
-public final class RepairOracle {
-  private final World<?> world;
-
-  RepairOracle(World<?> world) {
-    this.world = world;
-  }
+public record RepairOracle(World<?> world) {
 
   /** Whether all data that these members need survives on those of them that may supply it. */
   boolean dataSurvives(LongPredicate members, LongPredicate suppliers) {
@@ -89,7 +84,7 @@ public final class RepairOracle {
     }
     if (Quorums.isQuorum(
         committed(), each -> disks.containsKey(each) && !disks.get(each).isIntact())) {
-      world.marks().on(RepairMark.QUORUM_CORRUPT);
+      world.marks().on(Situation.QUORUM_CORRUPT);
     }
     return true;
   }

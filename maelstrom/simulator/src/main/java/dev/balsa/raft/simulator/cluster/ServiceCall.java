@@ -133,7 +133,7 @@ record ServiceCall<R>(
   private Answer onApplied(Operations.Operation write, Indexed<R> applied) {
     write.acknowledged(applied.index());
     if (world.isOpen() && chance.oneIn(READ_BACK_ONE_IN)) {
-      world.scheduler().after(0, () -> readBack(world.anyMember(chance), applied.index()));
+      world.schedule(0, () -> readBack(world.anyMember(chance), applied.index()));
     }
     Entry entry = world.checkers().committed().entry(applied.index());
     if (entry != null) {
@@ -162,7 +162,7 @@ record ServiceCall<R>(
   }
 
   private void violated(String detail) {
-    world.verdict().violated(Property.OUTCOMES, detail);
+    world.violated(Property.OUTCOMES, detail);
   }
 
   @Override

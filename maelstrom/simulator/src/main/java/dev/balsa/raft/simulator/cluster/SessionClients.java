@@ -103,16 +103,14 @@ final class SessionClients {
 
   /** Makes a call after this delay, at any replica that then runs. */
   private void later(long delayNanos, Consumer<ShardReplica> call) {
-    world
-        .scheduler()
-        .after(
-            delayNanos,
-            () -> {
-              ShardReplica at = replicas.get(chance.below(replicas.size()));
-              if (world.isOpen() && at.run() != null) {
-                call.accept(at);
-              }
-            });
+    world.schedule(
+        delayNanos,
+        () -> {
+          ShardReplica at = replicas.get(chance.below(replicas.size()));
+          if (world.isOpen() && at.run() != null) {
+            call.accept(at);
+          }
+        });
   }
 
   /** Often just short of the time to live, where an early expiry shows. */

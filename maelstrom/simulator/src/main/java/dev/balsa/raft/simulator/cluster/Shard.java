@@ -107,17 +107,15 @@ final class Shard {
   /** Stops or deletes the replica within moments. */
   private void maybeAmbush(ShardReplica replica, int oneIn) {
     if (focus != Focus.NONE && chance.oneIn(oneIn)) {
-      world
-          .scheduler()
-          .after(
-              chance.logUniform(10_000, MAX_AMBUSH_NANOS),
-              () -> {
-                if (mayDisturb()
-                    && replica.run() != null
-                    && !(chance.oneIn(3) && maybeEvict(replica))) {
-                  stop(replica);
-                }
-              });
+      world.schedule(
+          chance.logUniform(10_000, MAX_AMBUSH_NANOS),
+          () -> {
+            if (mayDisturb()
+                && replica.run() != null
+                && !(chance.oneIn(3) && maybeEvict(replica))) {
+              stop(replica);
+            }
+          });
     }
   }
 

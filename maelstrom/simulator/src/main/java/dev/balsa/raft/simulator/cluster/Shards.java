@@ -50,11 +50,9 @@ public final class Shards {
 
   private void look() {
     // More often after the healing, so that the bound on recovery is not spent on waiting.
-    world
-        .scheduler()
-        .after(
-            chance.between(0, world.isOpen() ? world.focus().stepNanos : HEALED_STEP_NANOS),
-            this::look);
+    world.schedule(
+        chance.between(0, world.isOpen() ? world.focus().stepNanos : HEALED_STEP_NANOS),
+        this::look);
     long existing = shards.values().stream().filter(shard -> !shard.isGone()).count();
     // A deletion before any group has its level would leave the hosts at level 1, without the
     // preset.

@@ -15,7 +15,9 @@ import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.LostWritesException;
+import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
@@ -187,36 +189,32 @@ public final class SimulatedMember<R> extends Machine {
     }
     setStopped(true);
     if (repairs() && world.mustRecover() && !disk().isForgetful()) {
-      world
-          .verdict()
-          .violated(
-              Property.LIVENESS, observed + " does not repair itself: " + Verdict.describe(cause));
+      world.violated(
+          Property.LIVENESS, observed + " does not repair itself: " + Verdict.describe(cause));
     }
     requireDamage("cannot start", cause);
     if (cause instanceof LostWritesException) {
       world.marks().on(Excuse.LYING_DISK_STOPPED);
     }
-    world.marks().onDamageFound(cause instanceof LostWritesException);
+    world
+        .marks()
+        .on(cause instanceof LostWritesException ? Situation.END_LOST : Situation.DAMAGE_FOUND);
   }
 
   /** Only a damaged disk ends a member, and whoever runs it is told where. */
   private void requireDamage(String what, Throwable cause) {
     if (!disk().isToldBy(cause) && !isRepairedByRestart(cause)) {
-      world
-          .verdict()
-          .violated(Property.NO_FAILURE, observed + " " + what + ": " + Verdict.describe(cause));
+      world.violated(Property.NO_FAILURE, observed + " " + what + ": " + Verdict.describe(cause));
     }
   }
 
   /** An intact directory has no reason to ask for that. */
   private boolean isRepairedByRestart(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart()) {
-        repair.onFinding();
-        return !repair.isIntact() || disk().isForgetful();
-      }
+    if (!SimulatedDisk.asksForRepair(failure)) {
+      return false;
     }
-    return false;
+    repair.onFinding();
+    return !repair.isIntact() || disk().isForgetful();
   }
 
   /** Shows the trigger each message of the main group before it is sent, until it returns true. */
@@ -272,9 +270,8 @@ public final class SimulatedMember<R> extends Machine {
       return;
     }
     if (knowsBetter) {
-      world
-          .verdict()
-          .violated(Property.IDENTITY, peer + " lets in " + observed + ", which is not the member");
+      world.violated(
+          Property.IDENTITY, peer + " lets in " + observed + ", which is not the member");
     }
     // The peer was started since, and remembers nobody: who runs the member must not let it be.
     world.marks().on(Excuse.FOREIGN_STOPPED);
@@ -311,18 +308,17 @@ public final class SimulatedMember<R> extends Machine {
     setStopped(!world.isOpen() && disk().isDoubtful() && !repairs() || disk().isForeign());
     if (!world.isOpen()) {
       // An I/O may have failed just before the healing, and the nemesis starts nobody any more.
-      world.scheduler().after(0, this::start);
+      world.schedule(0, this::start);
     }
     if (disk().isForeign()) {
-      world.marks().onRefused();
+      world.marks().on(Situation.DIRECTORY_REFUSED);
     }
   }
 
   @Override
   public void onStrangerLetIn(long stranger) {
-    world
-        .verdict()
-        .violated(Property.CONFIGURATIONS, observed + " speaks with m" + stranger + ", a stranger");
+    world.violated(
+        Property.CONFIGURATIONS, observed + " speaks with m" + stranger + ", a stranger");
   }
 
   // ---------------------------------------------------------------- network
@@ -331,7 +327,7 @@ public final class SimulatedMember<R> extends Machine {
   public void onSend(long group, Message message) {
     if (repair.intercepts(message)) {
       exit();
-      world.scheduler().after(0, this::start);
+      world.schedule(0, this::start);
       return;
     }
     if (message instanceof LogCheck

@@ -38,7 +38,7 @@ final class SleepLiveness {
     this.world = world;
     this.safety = safety;
     this.replicas = replicas;
-    this.timeoutNanos = world.options().electionTicks() * Settings.TICK_NANOS;
+    this.timeoutNanos = world.timeouts(1);
   }
 
   void onSend() {

@@ -326,9 +326,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     if (isPromise && !member.disk().isDoubtful() && promises.isDue()) {
       MemberLog image = member.disk().image();
       if (image == null) {
-        verdict()
-            .violated(
-                Property.DURABILITY, member.observed() + " promises with nothing on its disk");
+        violated(Property.DURABILITY, member.observed() + " promises with nothing on its disk");
       } else {
         checkers.durability().onRecovered(member.observed(), image);
       }

@@ -61,10 +61,6 @@ public final class Marks {
           "the storage has room again",
           "a proposal is forwarded",
           "a read is confirmed",
-          "a member finds its log damaged",
-          "a member's log has lost its end",
-          "another directory is refused",
-          "a fault hits a transition",
           "a snapshot is installed in a joint configuration");
 
   /** What the rules exclude. */
@@ -139,7 +135,7 @@ public final class Marks {
     }
     names.addAll(EVENTS);
     names.addAll(new TreeSet<>(BY_TYPE.values()));
-    Stream.of(RepairMark.values(), OperatorMark.values(), ShardEvent.values(), Excuse.values())
+    Stream.of(Situation.values(), ShardEvent.values(), Excuse.values())
         .flatMap(Stream::of)
         .forEach(mark -> names.add(mark.toString()));
     return List.copyOf(names);
@@ -239,31 +235,12 @@ public final class Marks {
     reached.add("crash at " + words(operation));
   }
 
-  /** A member does not start from its disk: for what is there, or for what is missing. */
-  public void onDamageFound(boolean isMissing) {
-    reached.add(isMissing ? "a member's log has lost its end" : "a member finds its log damaged");
-  }
-
-  /** A fault was aimed at a mark. */
-  public void onAmbush() {
-    reached.add("a fault hits a transition");
-  }
-
-  /** Peers refuse a member for its directory. */
-  public void onRefused() {
-    reached.add("another directory is refused");
-  }
-
   /** A member dies, and this is left of what was not synced. */
   public void onCrash(CrashMode mode) {
     reached.add("crash and " + words(mode));
   }
 
-  public void on(RepairMark mark) {
-    reached.add(mark.toString());
-  }
-
-  public void on(OperatorMark mark) {
+  public void on(Situation mark) {
     reached.add(mark.toString());
   }
 

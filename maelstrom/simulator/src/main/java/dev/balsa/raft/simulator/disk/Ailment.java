@@ -15,63 +15,49 @@ enum Ailment {
    * A power cut in the midst of a write may have left the write's end on the disk and not its
    * beginning: a start tells.
    */
-  TORN {
-    @Override
-    boolean isToldBy(Throwable cause) {
-      return DAMAGED.isToldBy(cause);
-    }
-  },
+  TORN,
 
   /**
    * Something is there that nobody wrote so. A start has to stop then, or to find all that was
    * promised. A later one may stop yet: what the log repeats is damaged only once the other copy
    * has gone.
    */
-  DAMAGED {
-    @Override
-    boolean isToldBy(Throwable cause) {
-      return cause instanceof WalException found && tellsOfDamage(found);
-    }
-  },
+  DAMAGED,
 
   /** A file is gone. A member that runs may miss it as well. */
-  INCOMPLETE {
-    @Override
-    boolean isToldBy(Throwable cause) {
-      return cause instanceof FileNotFoundException
-          || (cause instanceof CorruptDataException corrupt && corrupt.isMissing())
-          || DAMAGED.isToldBy(cause);
-    }
-  },
+  INCOMPLETE,
 
   /**
    * The end of what was promised may be missing as if it had never been: the disk claimed to write
    * it, or wrote it elsewhere.
    */
-  FORGETFUL {
-    @Override
-    boolean isToldBy(Throwable cause) {
-      // A finding is stored as text, so it has no type after a restart.
-      boolean hasLostStateFile =
-          cause instanceof PeerRefusalException
-              && cause.getMessage().contains("member.state is corrupt");
-      return cause instanceof LostWritesException || hasLostStateFile || DAMAGED.isToldBy(cause);
-    }
-  },
+  FORGETFUL,
 
   /**
    * The directory is not the one that the member had: an empty one, or an older copy, which have
    * forgotten votes and acknowledgements; or it is of another cluster. Peers have to refuse it.
    */
-  FOREIGN {
-    @Override
-    boolean isToldBy(Throwable cause) {
-      return cause instanceof PeerRefusalException;
-    }
-  };
+  FOREIGN;
 
   /** Whether this is what a member has to say that stops for it. */
-  abstract boolean isToldBy(Throwable cause);
+  boolean isToldBy(Throwable cause) {
+    return switch (this) {
+      case TORN -> DAMAGED.isToldBy(cause);
+      case DAMAGED -> cause instanceof WalException found && tellsOfDamage(found);
+      case INCOMPLETE ->
+          cause instanceof FileNotFoundException
+              || (cause instanceof CorruptDataException corrupt && corrupt.isMissing())
+              || DAMAGED.isToldBy(cause);
+      case FORGETFUL -> {
+        // A finding is stored as text, so it has no type after a restart.
+        boolean hasLostStateFile =
+            cause instanceof PeerRefusalException
+                && cause.getMessage().contains("member.state is corrupt");
+        yield cause instanceof LostWritesException || hasLostStateFile || DAMAGED.isToldBy(cause);
+      }
+      case FOREIGN -> cause instanceof PeerRefusalException;
+    };
+  }
 
   /** Whoever runs the member is to learn which file it is. */
   private static boolean tellsOfDamage(WalException found) {

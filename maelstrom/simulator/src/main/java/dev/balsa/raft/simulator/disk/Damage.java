@@ -10,52 +10,19 @@ import java.util.stream.IntStream;
 /** Harm done to what lies on a disk, behind the back of whoever wrote it. */
 public enum Damage {
   /** Some bits of a byte flip. */
-  ROT {
-    @Override
-    void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
-      int place = place(disk, file, chance);
-      for (int bits = 1 + chance.below(Byte.SIZE); bits > 0; bits--) {
-        disk.flipBit(file, (long) Byte.SIZE * place + chance.below(Byte.SIZE));
-      }
-    }
-  },
+  ROT,
 
   /** A sector cannot be read any more. */
-  UNREADABLE {
-    @Override
-    void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
-      disk.makeUnreadable(file, place(disk, file, chance), 1);
-    }
-  },
+  UNREADABLE,
 
   /** A sector holds zeros, as if the log ended there. */
-  ZEROED {
-    @Override
-    void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
-      disk.zeroSector(file, place(disk, file, chance));
-    }
-  },
+  ZEROED,
 
   /** Somebody has removed a file; not the only segment, for then the disk would be an empty one. */
-  REMOVED {
-    @Override
-    void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
-      if (!files(disk, SimulatedDisk.SEGMENT_SUFFIX).equals(List.of(file))) {
-        disk.remove(file);
-      }
-    }
-  },
+  REMOVED,
 
   /** What the log writes next overwrites something else, and is not where it should be. */
-  ASTRAY {
-    @Override
-    void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
-      int sector = SimulatedFileSystem.DEFAULT_SECTOR_BYTES;
-      List<Path> segments = files(disk, SimulatedDisk.SEGMENT_SUFFIX);
-      Path written = segments.get(segments.size() - 1);
-      disk.misdirectNextWrite(written, file, place(disk, file, chance) / sector * sector);
-    }
-  };
+  ASTRAY;
 
   static final String SNAPSHOT_SUFFIX = ".snap";
 
@@ -69,7 +36,29 @@ public enum Damage {
   }
 
   /** Does it to this file. */
-  abstract void befall(SimulatedFileSystem disk, Path file, SeededRandom chance);
+  void befall(SimulatedFileSystem disk, Path file, SeededRandom chance) {
+    switch (this) {
+      case ROT -> {
+        int place = place(disk, file, chance);
+        for (int bits = 1 + chance.below(Byte.SIZE); bits > 0; bits--) {
+          disk.flipBit(file, (long) Byte.SIZE * place + chance.below(Byte.SIZE));
+        }
+      }
+      case UNREADABLE -> disk.makeUnreadable(file, place(disk, file, chance), 1);
+      case ZEROED -> disk.zeroSector(file, place(disk, file, chance));
+      case REMOVED -> {
+        if (!files(disk, SimulatedDisk.SEGMENT_SUFFIX).equals(List.of(file))) {
+          disk.remove(file);
+        }
+      }
+      case ASTRAY -> {
+        int sector = SimulatedFileSystem.DEFAULT_SECTOR_BYTES;
+        List<Path> segments = files(disk, SimulatedDisk.SEGMENT_SUFFIX);
+        Path written = segments.get(segments.size() - 1);
+        disk.misdirectNextWrite(written, file, place(disk, file, chance) / sector * sector);
+      }
+    }
+  }
 
   /** Does it to something that the log needs; nothing if there is no log. Returns to which file. */
   Path befall(SimulatedFileSystem disk, SeededRandom chance) {

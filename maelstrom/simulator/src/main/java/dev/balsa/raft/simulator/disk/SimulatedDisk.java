@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.disk;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.simulator.check.BoundedResources;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
@@ -598,14 +599,11 @@ public final class SimulatedDisk {
 
   /** Whether this is a reason to stop that the disk has given, and tells it. */
   public boolean isToldBy(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      Throwable told = cause;
-      if (volume.ailments.stream().anyMatch(ailment -> ailment.isToldBy(told))
-          || (data.isPending() && told instanceof CorruptDataException)) {
-        return true;
-      }
-    }
-    return false;
+    return Verdict.causes(failure)
+        .anyMatch(
+            cause ->
+                volume.ailments.stream().anyMatch(ailment -> ailment.isToldBy(cause))
+                    || (data.isPending() && cause instanceof CorruptDataException));
   }
 
   /**
@@ -628,5 +626,13 @@ public final class SimulatedDisk {
           "the disk of member " + member + " cannot be read: " + Verdict.describe(e));
       return null;
     }
+  }
+
+  /** Whether the host has stopped so that its next start repairs its directory. */
+  public static boolean asksForRepair(Throwable failure) {
+    return Verdict.causes(failure)
+        .anyMatch(
+            cause ->
+                cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart());
   }
 }

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.coverage.Reruns;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
@@ -80,7 +81,7 @@ public final class Ambush {
       soon(
           () -> {
             world.trace().note("ambush", 0, "m" + member + " has reached: " + mark);
-            world.marks().onAmbush();
+            world.marks().on(Situation.AMBUSH);
             if (!isAtIo) {
               hit(machine, replica);
             }
@@ -90,7 +91,7 @@ public final class Ambush {
 
   private void soon(Runnable action) {
     long delay = chance.oneIn(3) ? 0 : chance.logUniform(1_000, MAX_DELAY_NANOS);
-    world.scheduler().after(delay, () -> (hasEnded ? Fault.BY_ITSELF : action).run());
+    world.schedule(delay, () -> (hasEnded ? Fault.BY_ITSELF : action).run());
   }
 
   @SuppressWarnings("FutureReturnValueIgnored") // A call may fail; the checkers see what follows.
@@ -154,9 +155,7 @@ public final class Ambush {
 
   private void releaseLater(Runnable release) {
     releases.add(release);
-    world
-        .scheduler()
-        .after(chance.between(world.timeouts(1), world.timeouts(5)), () -> release(release));
+    world.schedule(chance.between(world.timeouts(1), world.timeouts(5)), () -> release(release));
   }
 
   private void release(Runnable release) {

@@ -92,7 +92,7 @@ public final class ApplyFaults {
     if (host.hosted().hasFailed(node.group())) {
       host.crash(CrashMode.KEEP_ALL);
       if (!world.isOpen()) {
-        world.scheduler().after(0, host::start);
+        world.schedule(0, host::start);
       }
     }
   }
@@ -126,7 +126,7 @@ public final class ApplyFaults {
         break;
       }
     }
-    world.scheduler().after(world.timeouts(1), () -> skipUntilDecided(command));
+    world.schedule(world.timeouts(1), () -> skipUntilDecided(command));
   }
 
   /** No replica can have applied the entry, so it is safe to do without any of them. */
@@ -184,7 +184,7 @@ public final class ApplyFaults {
       member.hosted().isReplacing = false;
       restartIfFailed(member);
     } else {
-      world.scheduler().after(world.timeouts(1), () -> awaitReplacement(call));
+      world.schedule(world.timeouts(1), () -> awaitReplacement(call));
     }
   }
 

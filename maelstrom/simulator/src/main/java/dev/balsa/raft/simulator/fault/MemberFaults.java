@@ -110,16 +110,14 @@ public final class MemberFaults {
       return;
     }
     member.start();
-    world
-        .scheduler()
-        .after(
-            chance.logUniform(SHORTEST_RESTART, LONGEST_RESTART),
-            () -> {
-              if (!ended[0]) {
-                crash(member, CrashMode.KEEP_ALL);
-                kill(world, chance, member, ended);
-              }
-            });
+    world.schedule(
+        chance.logUniform(SHORTEST_RESTART, LONGEST_RESTART),
+        () -> {
+          if (!ended[0]) {
+            crash(member, CrashMode.KEEP_ALL);
+            kill(world, chance, member, ended);
+          }
+        });
   }
 
   /** Everybody dies at once, and what was not synced is lost. */
@@ -151,7 +149,7 @@ public final class MemberFaults {
     }
     Machine first = world.anyMember(chance);
     first.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
-    first.onNextCrash(() -> world.scheduler().after(0, all));
+    first.onNextCrash(() -> world.schedule(0, all));
   }
 
   /** A member, often the leader, is shut down in an orderly way and started again. */

@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.cluster.Operator;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import java.util.function.Consumer;
 
 /** What people change of who is a member, while everything else goes wrong. */
 public final class MembershipFaults {
@@ -20,18 +21,15 @@ public final class MembershipFaults {
 
   private MembershipFaults() {}
 
-  /** Adds steps to a plan; none if nothing of the kind can be done. */
-  public interface Idea {
-    void add(MembershipPlan plan, Operator<?> operator);
-  }
-
-  public static Runnable change(World<?> world, SeededRandom chance, Idea idea) {
+  /** Asks for the steps that {@code steps} adds to a plan, if it adds any. */
+  public static Runnable change(
+      World<?> world, SeededRandom chance, Consumer<MembershipPlan> steps) {
     SimulatedMember<?> leader = world.leader();
     if (leader == null) {
       return null;
     }
     MembershipPlan plan = new MembershipPlan(leader.view().membership());
-    idea.add(plan, world.operator());
+    steps.accept(plan);
     return world.operator().carryOut(plan, chance) ? Fault.BY_ITSELF : null;
   }
 
@@ -39,8 +37,8 @@ public final class MembershipFaults {
     return ids.isEmpty() ? 0 : ids.at(chance.below(ids.size()));
   }
 
-  private static void grow(
-      World<?> world, SeededRandom chance, MembershipPlan plan, Operator<?> operator) {
+  private static void grow(World<?> world, SeededRandom chance, MembershipPlan plan) {
+    Operator<?> operator = world.operator();
     if (plan.size() >= world.bootstrap().addresses().size() + MAX_GROWTH) {
       return;
     }
@@ -112,27 +110,27 @@ public final class MembershipFaults {
 
   /** A new member comes, as a voter or to learn first. */
   public static Runnable growth(World<?> world, SeededRandom chance) {
-    return change(world, chance, (plan, operator) -> grow(world, chance, plan, operator));
+    return change(world, chance, plan -> grow(world, chance, plan));
   }
 
   /** A learner is to vote. */
   public static Runnable promotion(World<?> world, SeededRandom chance) {
-    return change(world, chance, (plan, operator) -> promote(chance, plan));
+    return change(world, chance, plan -> promote(chance, plan));
   }
 
   /** A voter is to learn only. */
   public static Runnable demotion(World<?> world, SeededRandom chance) {
-    return change(world, chance, (plan, operator) -> demote(world, chance, plan));
+    return change(world, chance, plan -> demote(world, chance, plan));
   }
 
   /** A member goes, the leader perhaps. */
   public static Runnable removal(World<?> world, SeededRandom chance) {
-    return change(world, chance, (plan, operator) -> remove(world, chance, plan));
+    return change(world, chance, plan -> remove(world, chance, plan));
   }
 
   /** One goes and another comes, at once. */
   public static Runnable replacement(World<?> world, SeededRandom chance) {
-    return change(world, chance, (plan, operator) -> replace(chance, plan, operator));
+    return change(world, chance, plan -> replace(chance, plan, world.operator()));
   }
 
   /** Whoever asks does not know who leads, what is in force by now, or who is a member at all. */
@@ -166,15 +164,15 @@ public final class MembershipFaults {
     return change(
         world,
         chance,
-        (plan, operator) -> {
+        plan -> {
           int steps = 2 + chance.below(MAX_STEPS - 1);
           for (int i = 0; i < steps; i++) {
             switch (chance.below(6)) {
-              case 0 -> grow(world, chance, plan, operator);
+              case 0 -> grow(world, chance, plan);
               case 1 -> promote(chance, plan);
               case 2 -> demote(world, chance, plan);
               case 3 -> remove(world, chance, plan);
-              case 4 -> replace(chance, plan, operator);
+              case 4 -> replace(chance, plan, world.operator());
               default -> describe(chance, plan);
             }
           }

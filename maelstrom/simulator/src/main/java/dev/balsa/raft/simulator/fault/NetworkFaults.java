@@ -221,14 +221,14 @@ public final class NetworkFaults {
     long step = chance.logUniform(1_000_000, 200_000_000);
     for (int i = 0; i < count; i++) {
       long id = row.get(i).id();
-      world.scheduler().after(i * step, () -> clogIfOpen(world, id));
+      world.schedule(i * step, () -> clogIfOpen(world, id));
     }
     List<Machine> order = Victims.shuffled(world, chance);
     return () -> {
       for (int i = 0; i < order.size(); i++) {
         long id = order.get(i).id();
         // After the last that is to be clogged, however soon this ends.
-        world.scheduler().after((count + i) * step, () -> world.network().clog(id, false));
+        world.schedule((count + i) * step, () -> world.network().clog(id, false));
       }
     };
   }

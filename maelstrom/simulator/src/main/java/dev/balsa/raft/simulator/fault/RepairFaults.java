@@ -6,7 +6,7 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Damage;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.host.Cluster;
@@ -51,7 +51,7 @@ public final class RepairFaults {
     boolean hasHit = false;
     for (SimulatedMember<?> member : victims(world, chance)) {
       if (member.disk().deleteSetAside()) {
-        world.marks().on(RepairMark.SET_ASIDE);
+        world.marks().on(Situation.SET_ASIDE);
       }
       if (fault.test(member)) {
         hasHit = true;
@@ -116,7 +116,7 @@ public final class RepairFaults {
 
   /** Bits flip in snapshots on their way. */
   public static Runnable corruptTransfers(Cluster<?> world, SeededRandom chance) {
-    world.network().corruptTransfers(() -> world.marks().on(RepairMark.CORRUPT_TRANSFER));
+    world.network().corruptTransfers(() -> world.marks().on(Situation.CORRUPT_TRANSFER));
     return () -> world.network().corruptTransfers(null);
   }
 
@@ -128,10 +128,10 @@ public final class RepairFaults {
       SimulatedDisk disk = member.disk();
       disk.fillAtFinding(
           () -> {
-            world.marks().on(RepairMark.FULL_AT_FINDING);
+            world.marks().on(Situation.FULL_AT_FINDING);
             world.trace().note("full", member.id(), "at a finding");
             full.add(disk);
-            world.scheduler().after(chance.between(1, MAX_FULL_NANOS), disk::freeRoom);
+            world.schedule(chance.between(1, MAX_FULL_NANOS), disk::freeRoom);
           });
     }
     return () -> {

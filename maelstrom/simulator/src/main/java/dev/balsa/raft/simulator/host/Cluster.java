@@ -187,6 +187,14 @@ public abstract class Cluster<M extends Machine> {
     return isOpen;
   }
 
+  public final void violated(Property property, String detail) {
+    verdict.violated(property, detail);
+  }
+
+  public final void schedule(long delayNanos, Runnable action) {
+    scheduler.after(delayNanos, action);
+  }
+
   /** Lets time pass until then, or until a property is violated. */
   public final void runUntil(long nanos) {
     while (verdict.violation() == null && scheduler.runNext(nanos)) {
@@ -200,12 +208,17 @@ public abstract class Cluster<M extends Machine> {
 
   /** Lets time pass until this holds; false if it does not in time, or a property is violated. */
   public final boolean await(long nanos, BooleanSupplier condition) {
+    return await(nanos, LOOK_NANOS, condition);
+  }
+
+  /** The same, with this time between two tests of the condition. */
+  public final boolean await(long nanos, long stepNanos, BooleanSupplier condition) {
     long deadline = scheduler.now() + nanos;
     while (!condition.getAsBoolean()) {
       if (verdict.violation() != null || scheduler.now() >= deadline) {
         return false;
       }
-      pass(LOOK_NANOS);
+      pass(stepNanos);
     }
     return true;
   }

@@ -162,11 +162,6 @@ public final class HostProcess implements Turns.Member {
     onCrash.add(action);
   }
 
-  /** Takes back {@link #onCrash}. */
-  public void forget(Runnable action) {
-    onCrash.remove(action);
-  }
-
   void onCrashed() {
     List.copyOf(onCrash).forEach(Runnable::run);
   }

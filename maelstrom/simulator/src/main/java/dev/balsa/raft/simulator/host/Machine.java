@@ -240,7 +240,7 @@ public abstract class Machine
   @Override
   public final void later(long delayNanos, Runnable action) {
     int run = runs;
-    cluster.scheduler().after(delayNanos, () -> ifRunning(run, action));
+    cluster.schedule(delayNanos, () -> ifRunning(run, action));
   }
 
   /** Runs the action now, or when the pause ends; not at all if the process ends first. */
@@ -268,9 +268,7 @@ public abstract class Machine
       action.run();
     } catch (RuntimeException | Error e) {
       if (!isCrashing) {
-        cluster
-            .verdict()
-            .violated(Property.NO_FAILURE, observed() + " threw " + Verdict.describe(e));
+        cluster.violated(Property.NO_FAILURE, observed() + " threw " + Verdict.describe(e));
       }
     }
     // A process that ended by itself leaves to the operating system what it had written.
@@ -368,7 +366,7 @@ public abstract class Machine
   private void exitAndRestart() {
     exit();
     if (!isSupervised()) {
-      cluster.scheduler().after(0, this::start);
+      cluster.schedule(0, this::start);
     }
   }
 
@@ -406,7 +404,7 @@ public abstract class Machine
     onCrashed(disk.crash(mode));
     cluster.onCrash();
     if (isSupervised()) {
-      cluster.scheduler().after(drawDowntimeNanos(), this::restart);
+      cluster.schedule(drawDowntimeNanos(), this::restart);
     }
     Runnable next = onNextCrash;
     onNextCrash = null;

@@ -14,7 +14,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -123,7 +123,7 @@ final class CopyChecker {
     if (isOutdated(volume, founding)) {
       volume.hasPromisedWhileOutdated = true;
       rolledBack.computeIfAbsent(founding, any -> new TreeSet<>()).add(volume.member());
-      fleet.marks().on(OperatorMark.OLDER_COPY_VOTES);
+      fleet.marks().on(Situation.OLDER_COPY_VOTES);
       fleet.trace().note("undetected", volume.member(), volume.toString());
     }
     volume.promises.put(founding, counts.merge(new Seat(volume.member(), founding), 1L, Long::sum));
@@ -147,15 +147,13 @@ final class CopyChecker {
     }
     Integer before = of(receiver).received.put(incarnation, sender.number);
     if (before != null && !sender.volume.runs.contains(before)) {
-      fleet
-          .verdict()
-          .violated(
-              Property.IDENTITY,
-              receiver.volume
-                  + " has seen another copy of "
-                  + sender.volume
-                  + " take part, and accepts "
-                  + message);
+      fleet.violated(
+          Property.IDENTITY,
+          receiver.volume
+              + " has seen another copy of "
+              + sender.volume
+              + " take part, and accepts "
+              + message);
     }
   }
 
@@ -195,7 +193,7 @@ final class CopyChecker {
       fleet.marks().on(Excuse.COPY_LOSES_WRITES);
       fleet.trace().note("excused", 0, property + ": " + detail.lines().findFirst().orElse(""));
     } else {
-      fleet.verdict().violated(property, detail);
+      fleet.violated(property, detail);
     }
   }
 }

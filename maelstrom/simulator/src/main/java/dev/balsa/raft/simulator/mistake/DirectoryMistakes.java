@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.mistake;
 
-import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -23,10 +23,10 @@ final class DirectoryMistakes {
   /** The volumes that the operator has taken out, by machine. */
   private final Map<Site, TrackedVolume> originals = new LinkedHashMap<>();
 
-  DirectoryMistakes(Fleet fleet, Turbulence turbulence, SeededRandom chance) {
+  DirectoryMistakes(Fleet fleet, SeededRandom chance) {
     this.fleet = fleet;
     this.recovery = fleet.recovery;
-    this.turbulence = turbulence;
+    this.turbulence = new Turbulence(fleet, chance.fork("turbulence"));
     this.chance = chance;
   }
 
@@ -177,6 +177,10 @@ final class DirectoryMistakes {
     returnDisks();
   }
 
+  void foundShardTwice() {
+    new ShardMistake(fleet, recovery, turbulence, ++fleet.lastGroup).make(chance);
+  }
+
   /** Two or more members get each other's volumes. */
   void swap() {
     List<Site> swapped = choose(2, fleet.members().size());
@@ -207,7 +211,7 @@ final class DirectoryMistakes {
         machine.mount(each.getValue());
       } else if (mayBeOld > 0 && chance.oneIn(2)) {
         mayBeOld--;
-        fleet.marks().on(OperatorMark.OLD_DISK_RETURNS);
+        fleet.marks().on(Situation.OLD_DISK_RETURNS);
         machine.mount(each.getValue());
       }
       fleet.pass(chance.between(0, maxPause));

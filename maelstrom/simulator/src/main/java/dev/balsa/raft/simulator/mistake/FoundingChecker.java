@@ -10,7 +10,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.simulator.check.Property;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.LinkedHashMap;
@@ -87,7 +87,7 @@ final class FoundingChecker {
 
   private void onReceived(Replica replica, Message message) {
     if (isForeign(replica, message)) {
-      fleet.marks().on(OperatorMark.FOUNDINGS_MEET);
+      fleet.marks().on(Situation.FOUNDINGS_MEET);
     } else if (isVote(message) && message.term() == replica.view.term()) {
       replica.votes.add(message.from());
     }
@@ -140,7 +140,7 @@ final class FoundingChecker {
 
   private void onFounding(Replica leader, Membership first) {
     if (!real(leader.group).isNone()) {
-      fleet.marks().on(OperatorMark.FOUNDED_TWICE);
+      fleet.marks().on(Situation.FOUNDED_TWICE);
     }
     if (leader.votes.size() + 1 >= first.members().size()) {
       return;
@@ -164,6 +164,6 @@ final class FoundingChecker {
   }
 
   private void violated(String detail) {
-    fleet.verdict().violated(Property.FOUNDING, detail);
+    fleet.violated(Property.FOUNDING, detail);
   }
 }

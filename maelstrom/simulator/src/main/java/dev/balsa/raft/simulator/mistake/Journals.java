@@ -5,8 +5,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Program;
@@ -75,7 +74,7 @@ final class Journals extends Program {
 
   private void onFull() {
     wasFull = true;
-    fleet.marks().on(RepairMark.FULL_AT_FINDING);
+    fleet.marks().on(Situation.FULL_AT_FINDING);
     fleet.trace().note("full", site.id(), "at a finding");
     site.later(site.chance().between(1, MAX_FULL_NANOS), site.disk()::freeRoom);
   }
@@ -140,7 +139,7 @@ final class Journals extends Program {
         && status.phase() != RepairStatus.Phase.REPAIRED) {
       fleet.copies.onHarm(volume, "reports " + status);
       if (status.phase() == RepairStatus.Phase.BLOCKED) {
-        fleet.marks().on(OperatorMark.NO_PROOF);
+        fleet.marks().on(Situation.NO_PROOF);
       }
     }
   }

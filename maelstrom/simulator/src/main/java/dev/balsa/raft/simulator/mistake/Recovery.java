@@ -4,7 +4,7 @@ package dev.balsa.raft.simulator.mistake;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -13,20 +13,12 @@ import org.jspecify.annotations.Nullable;
 
 /** What the cluster must do by itself once the network is healed and no host is killed any more. */
 @NullMarked
-final class Recovery {
+record Recovery(Fleet fleet, JournalClients clients) {
   /** In election timeouts. It allows for a full disk, a proof, a restart and a replacement. */
   private static final int LIMIT = 100;
 
   /** In election timeouts: until hosts have restarted, added their groups and met their peers. */
   private static final int SETTLE = 20;
-
-  private final Fleet fleet;
-  private final JournalClients clients;
-
-  Recovery(Fleet fleet, JournalClients clients) {
-    this.fleet = fleet;
-    this.clients = clients;
-  }
 
   /** Every member must serve the real founding of each of its groups, and be bound in it. */
   void requireServed(String when) {
@@ -43,10 +35,8 @@ final class Recovery {
     if (fleet.copies.isForked() || rolledBack > (fleet.options().repair() ? fleet.minority() : 0)) {
       fleet.marks().on(Excuse.COPY_BLOCKS_ORIGINAL);
     } else {
-      fleet
-          .verdict()
-          .violated(
-              Property.LIVENESS, "not every member serves the data " + when + ":" + picture());
+      fleet.violated(
+          Property.LIVENESS, "not every member serves the data " + when + ":" + picture());
     }
   }
 
@@ -107,17 +97,13 @@ final class Recovery {
       for (long group : machine.groups.keySet()) {
         Replica replica = machine.replica(group);
         if (replica != null && !real.isEmpty() && isSecond(replica)) {
-          fleet.marks().on(OperatorMark.ACCIDENT_STOPS);
+          fleet.marks().on(Situation.ACCIDENT_STOPS);
           Consumer<Boolean> requireRefusal =
               served -> {
                 if (served) {
-                  fleet
-                      .verdict()
-                      .violated(
-                          Property.FOUNDING,
-                          replica
-                              + " still serves a second founding beside the first:"
-                              + picture());
+                  fleet.violated(
+                      Property.FOUNDING,
+                      replica + " still serves a second founding beside the first:" + picture());
                 }
               };
           clients.write(replica, requireRefusal);

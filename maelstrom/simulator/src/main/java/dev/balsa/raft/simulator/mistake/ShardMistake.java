@@ -62,7 +62,7 @@ final class ShardMistake {
 
   private void require(BooleanSupplier condition, String otherwise) {
     if (!fleet.await(fleet.timeouts(LIMIT_TIMEOUTS), condition)) {
-      fleet.verdict().violated(Property.LIVENESS, otherwise + ":" + recovery.picture());
+      fleet.violated(Property.LIVENESS, otherwise + ":" + recovery.picture());
     }
   }
 

@@ -8,7 +8,7 @@ import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.coverage.OperatorMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.host.HostProcess;
 import dev.balsa.raft.simulator.host.Machine;
@@ -79,7 +79,7 @@ final class Site extends Machine {
     volume = other;
     disk().mount(other == null ? Volume.empty(id()) : other);
     setStopped(other == null);
-    fleet.scheduler().after(drawDowntimeNanos(), this::start);
+    fleet.schedule(drawDowntimeNanos(), this::start);
   }
 
   @Override
@@ -152,7 +152,7 @@ final class Site extends Machine {
   public void onSend(long group, Message message) {
     super.onSend(group, message);
     if (message instanceof LogCheck check && check.kind() == LogCheck.Kind.MISSING) {
-      fleet.marks().on(OperatorMark.ENTRY_MISSING);
+      fleet.marks().on(Situation.ENTRY_MISSING);
     }
   }
 
@@ -164,7 +164,7 @@ final class Site extends Machine {
   @Override
   public void onRefused(HandshakeRefusal reason) {
     if (reason == HandshakeRefusal.ALREADY_CONNECTED) {
-      fleet.marks().on(OperatorMark.SECOND_PROCESS_REFUSED);
+      fleet.marks().on(Situation.SECOND_PROCESS_REFUSED);
     } else if (reason == HandshakeRefusal.WRONG_INCARNATION
         || reason == HandshakeRefusal.WRONG_CLUSTER) {
       Objects.requireNonNull(program).onRefused();
@@ -174,12 +174,12 @@ final class Site extends Machine {
   @Override
   public void onDisplaced() {
     if (isAtHome()) {
-      fleet.verdict().violated(Property.IDENTITY, volume + " loses a connection to its copy");
+      fleet.violated(Property.IDENTITY, volume + " loses a connection to its copy");
     }
   }
 
   @Override
   public void onStrangerLetIn(long stranger) {
-    fleet.verdict().violated(Property.IDENTITY, volume + " is let in by another cluster");
+    fleet.violated(Property.IDENTITY, volume + " is let in by another cluster");
   }
 }

@@ -6,14 +6,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** The crashes and network faults that go on while a mistake lasts. */
 @NullMarked
-final class Turbulence {
-  private final Fleet fleet;
-  private final SeededRandom chance;
-
-  Turbulence(Fleet fleet, SeededRandom chance) {
-    this.fleet = fleet;
-    this.chance = chance;
-  }
+record Turbulence(Fleet fleet, SeededRandom chance) {
 
   /** Lets 5 to 20 election timeouts pass, with up to three faults; none of them outlasts that. */
   void last() {

@@ -5,7 +5,7 @@ import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
 import java.util.ArrayList;
@@ -55,12 +55,10 @@ final class WriteChecker {
   private void requireOwn(Replica replica, int command, String what) {
     Founding origin = origins.get(command);
     if (!replica.founding().equals(origin)) {
-      fleet
-          .verdict()
-          .violated(
-              Property.FOUNDING,
-              "%s of founding %s %s command %s of founding %s"
-                  .formatted(replica, replica.founding(), what, command, origin));
+      fleet.violated(
+          Property.FOUNDING,
+          "%s of founding %s %s command %s of founding %s"
+              .formatted(replica, replica.founding(), what, command, origin));
     }
   }
 
@@ -113,7 +111,7 @@ final class WriteChecker {
    * last run count as other copies: the member cannot have known of any other.
    */
   void onSetAside(TrackedVolume volume, SimulatedFileSystem disk) {
-    fleet.marks().on(RepairMark.LOG_REPLACED);
+    fleet.marks().on(Situation.LOG_REPLACED);
     List<Map<Long, StoredGroup>> others = new ArrayList<>();
     for (TrackedVolume other : fleet.volumes) {
       Journals run = fleet.member(other.member()).program();
@@ -148,11 +146,11 @@ final class WriteChecker {
         log.firstIndex() <= log.commit()
             && others.stream().allMatch(other -> other.firstIndex() <= log.commit());
     if (isComparable && lost.intersects(log.committed())) {
-      fleet.verdict().violated(Property.LAST_COPY, detail);
+      fleet.violated(Property.LAST_COPY, detail);
     } else if (fleet.copies.isRolledBack(Objects.requireNonNull(origins.get(lost.nextSetBit(0))))) {
       fleet.marks().on(Excuse.COPY_DISPLACES_ORIGINAL);
     } else {
-      fleet.verdict().violated(Property.LAST_COPY, detail);
+      fleet.violated(Property.LAST_COPY, detail);
     }
   }
 }

@@ -10,7 +10,7 @@ import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.coverage.RepairMark;
+import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -40,18 +40,13 @@ public final class Ending<R> {
   private static final long SESSION_TEST_NANOS = 50_000_000_000L;
 
   private static final long RETRY_NANOS = 20_000_000;
-  private static final long STEP_NANOS = Settings.TICK_NANOS;
 
   private final World<R> world;
   private final Nemesis nemesis;
 
-  /** As it is set; each member draws its own, up to twice as long. */
-  private final long electionTimeoutNanos;
-
   public Ending(World<R> world, Nemesis nemesis) {
     this.world = world;
     this.nemesis = nemesis;
-    this.electionTimeoutNanos = world.options().electionTicks() * Settings.TICK_NANOS;
   }
 
   private Verdict verdict() {
@@ -71,9 +66,9 @@ public final class Ending<R> {
       return;
     }
     if (!await(
-        CONVERGENCE_TIMEOUTS * electionTimeoutNanos,
-        () -> world.checkers().operations().open() == 0)) {
-      fail(Property.OUTCOMES, world.checkers().operations().open() + " operations never ended");
+        world.timeouts(CONVERGENCE_TIMEOUTS), () -> world.checkers().operations().open() == 0)) {
+      world.violated(
+          Property.OUTCOMES, world.checkers().operations().open() + " operations never ended");
       return;
     }
     compareDisks();
@@ -93,15 +88,15 @@ public final class Ending<R> {
     probes.forEach(Probe::write);
     boolean serves =
         await(
-            LIVENESS_TIMEOUTS * electionTimeoutNanos,
-            () -> probes.stream().anyMatch(probe -> probe.done));
+            world.timeouts(LIVENESS_TIMEOUTS), () -> probes.stream().anyMatch(probe -> probe.done));
     probes.forEach(probe -> probe.done = true);
     if (serves && isQuorumLost) {
-      fail(Property.IDENTITY, "the cluster serves, and no quorum has kept its state. " + picture());
+      world.violated(
+          Property.IDENTITY, "the cluster serves, and no quorum has kept its state. " + picture());
     } else if (!serves) {
-      world.marks().on(isQuorumLost ? RepairMark.QUORUM_LOST : RepairMark.DATA_LOST);
-      if (!await(LIVENESS_TIMEOUTS * electionTimeoutNanos, outcome::isExplained)) {
-        fail(Property.LIVENESS, "no member reports what is missing. " + picture());
+      world.marks().on(isQuorumLost ? Situation.QUORUM_LOST : Situation.DATA_LOST);
+      if (!await(world.timeouts(LIVENESS_TIMEOUTS), outcome::isExplained)) {
+        world.violated(Property.LIVENESS, "no member reports what is missing. " + picture());
       }
     }
     return verdict().violation() == null;
@@ -116,7 +111,7 @@ public final class Ending<R> {
       unfinished = outcome.unfinished();
     }
     if (unfinished != null) {
-      fail(Property.CONVERGENCE, unfinished + picture());
+      world.violated(Property.CONVERGENCE, unfinished + picture());
     }
     return verdict().violation() == null;
   }
@@ -138,9 +133,8 @@ public final class Ending<R> {
     // A readmission takes an election and two changes of membership, one after the other.
     long sessionNanos = world.focus() == Focus.SESSIONS ? SESSION_TEST_NANOS : 0;
     if (!await(
-        3 * LIVENESS_TIMEOUTS * electionTimeoutNanos + sessionNanos,
-        world.shards()::haveRecovered)) {
-      fail(
+        world.timeouts(3 * LIVENESS_TIMEOUTS) + sessionNanos, world.shards()::haveRecovered)) {
+      world.violated(
           Property.LIVENESS,
           "a group neither serves nor is deleted." + world.shards().describeStuck());
       return false;
@@ -148,14 +142,15 @@ public final class Ending<R> {
     if (world.repairs() && !endsRepaired()) {
       return false;
     }
-    if (!await(CONVERGENCE_TIMEOUTS * electionTimeoutNanos, this::isQuiet)) {
-      fail(Property.CONVERGENCE, "the members do not come to hold the same. " + picture());
+    if (!await(world.timeouts(CONVERGENCE_TIMEOUTS), this::isQuiet)) {
+      world.violated(
+          Property.CONVERGENCE, "the members do not come to hold the same. " + picture());
       return false;
     }
     compareLogs();
     compareStates();
-    if (!await(CONVERGENCE_TIMEOUTS * electionTimeoutNanos, this::areCheckpointsReleased)) {
-      fail(Property.BOUNDED_RESOURCES, "a checkpoint is never released. " + picture());
+    if (!await(world.timeouts(CONVERGENCE_TIMEOUTS), this::areCheckpointsReleased)) {
+      world.violated(Property.BOUNDED_RESOURCES, "a checkpoint is never released. " + picture());
     }
     return verdict().violation() == null;
   }
@@ -167,34 +162,24 @@ public final class Ending<R> {
     List<Probe> probes = world.members().stream().filter(isHealed).map(Probe::new).toList();
     probes.forEach(Probe::write);
     if (!await(
-        LIVENESS_TIMEOUTS * electionTimeoutNanos,
+        world.timeouts(LIVENESS_TIMEOUTS),
         () -> probes.stream().allMatch(probe -> probe.done || !probe.mustServe()))) {
-      fail(
+      world.violated(
           Property.LIVENESS,
           "not every member of " + who + " served a write and a read. " + picture());
     }
     probes.forEach(probe -> probe.done = true);
     long elections = world.checkers().terms().highest() - term;
     if (elections > LIVENESS_TERMS) {
-      fail(Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
+      world.violated(
+          Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
     }
     return verdict().violation() == null;
   }
 
   /** Lets time pass until this holds; false if it does not in time, or something else is wrong. */
   private boolean await(long nanos, BooleanSupplier condition) {
-    long deadline = world.scheduler().now() + nanos;
-    while (!condition.getAsBoolean()) {
-      if (verdict().violation() != null || world.scheduler().now() >= deadline) {
-        return false;
-      }
-      world.runUntil(world.scheduler().now() + STEP_NANOS);
-    }
-    return verdict().violation() == null;
-  }
-
-  private void fail(Property property, String detail) {
-    verdict().violated(property, detail);
+    return world.await(nanos, Settings.TICK_NANOS, condition) && verdict().violation() == null;
   }
 
   /** Writes, then reads, at one member, again and again until both succeeded. */
@@ -223,7 +208,7 @@ public final class Ending<R> {
       wrote |= succeeded;
       done |= succeeded && isRead;
       if (!done) {
-        world.scheduler().after(RETRY_NANOS, this::write);
+        world.schedule(RETRY_NANOS, this::write);
       }
     }
   }
@@ -259,11 +244,13 @@ public final class Ending<R> {
       MemberLog other = member.observed().acknowledged();
       long from = Math.max(one.firstIndex(), other.firstIndex());
       if (one.lastIndex() != other.lastIndex()) {
-        fail(Property.CONVERGENCE, first + " and " + member.observed() + " end differently");
+        world.violated(
+            Property.CONVERGENCE, first + " and " + member.observed() + " end differently");
       }
       for (long index = from; index <= one.lastIndex(); index++) {
         if (!one.entry(index).equals(other.entry(index))) {
-          fail(Property.CONVERGENCE, first + " and " + member.observed() + " differ at " + index);
+          world.violated(
+              Property.CONVERGENCE, first + " and " + member.observed() + " differ at " + index);
           return;
         }
       }
@@ -274,7 +261,7 @@ public final class Ending<R> {
     ObservedStateMachine<R> first = world.survivors().get(0).machine();
     for (SimulatedMember<R> member : world.survivors()) {
       if (member.machine().lastApplied() != first.lastApplied()) {
-        fail(
+        world.violated(
             Property.STATE_MACHINE_SAFETY,
             member.observed()
                 + " ends at index "
@@ -287,7 +274,7 @@ public final class Ending<R> {
       try {
         member.machine().compare();
       } catch (RuntimeException e) {
-        fail(Property.NO_FAILURE, member.observed() + " threw " + Verdict.describe(e));
+        world.violated(Property.NO_FAILURE, member.observed() + " threw " + Verdict.describe(e));
       }
     }
   }
@@ -299,7 +286,7 @@ public final class Ending<R> {
       }
       MemberLog image = member.disk().image();
       if (image == null) {
-        fail(Property.DURABILITY, member.observed() + " has nothing on its disk");
+        world.violated(Property.DURABILITY, member.observed() + " has nothing on its disk");
         return;
       }
       world.checkers().durability().onRecovered(member.observed(), image);

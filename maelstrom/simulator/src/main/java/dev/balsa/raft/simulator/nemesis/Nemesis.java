@@ -88,7 +88,7 @@ public final class Nemesis {
     beganAt = world.scheduler().now();
     for (Strike strike : strikes) {
       if (!strike.kind().isProcedure()) {
-        world.scheduler().after(strike.atNanos(), () -> begin(strike));
+        world.schedule(strike.atNanos(), () -> begin(strike));
       }
     }
   }
@@ -144,7 +144,7 @@ public final class Nemesis {
     Runnable end = inject(strike);
     if (end != null && end != Fault.BY_ITSELF) {
       lasting.add(end);
-      world.scheduler().after(strike.forNanos(), () -> end(end));
+      world.schedule(strike.forNanos(), () -> end(end));
     }
   }
 

@@ -20,12 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What the end of a run with repair on has to show. */
 @NullMarked
-final class RepairOutcome {
-  private final World<?> world;
-
-  RepairOutcome(World<?> world) {
-    this.world = world;
-  }
+record RepairOutcome(World<?> world) {
 
   /** What is not repaired yet; null if every member is intact and has its role back. */
   @Nullable String unfinished() {

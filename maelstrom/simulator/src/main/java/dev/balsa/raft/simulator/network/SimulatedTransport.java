@@ -103,10 +103,6 @@ public final class SimulatedTransport implements Transport {
     return owner;
   }
 
-  Listener listener() {
-    return listener;
-  }
-
   /** Whether it has started and is not closed. */
   boolean isOpen() {
     return listener != null && !closed;

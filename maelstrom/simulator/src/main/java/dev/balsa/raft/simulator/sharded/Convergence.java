@@ -20,16 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Compares the hosts with the catalog after the faults have ended. */
 @NullMarked
-final class Convergence {
-  private final Deployment<?> world;
-  private final List<Long> created;
-  private final int version;
-
-  Convergence(Deployment<?> world, List<Long> created, int version) {
-    this.world = world;
-    this.created = created;
-    this.version = version;
-  }
+record Convergence(Deployment<?> world, List<Long> created, int version) {
 
   /** Reads the catalog, which takes simulated time, and returns what has not settled. */
   List<String> problems() {

@@ -92,7 +92,7 @@ final class DrillOperator {
           text.append("\n  host ").append(server.id()).append(' ').append(server.lastFailure);
         }
       }
-      world.verdict().violated(property, text.toString());
+      world.violated(property, text.toString());
     }
   }
 

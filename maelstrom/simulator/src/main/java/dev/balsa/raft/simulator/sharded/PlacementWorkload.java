@@ -156,7 +156,7 @@ final class PlacementWorkload {
     }
     long shard = Deployment.pick(live, random);
     if (random.oneIn(12)) {
-      create();
+      create(++lastShard, drawHosts(Deployment.HOSTS));
     } else if (random.oneIn(20)
         && live.stream()
                 .filter(id -> id != shard && !world.placements.sizes.containsKey(id))
@@ -188,6 +188,11 @@ final class PlacementWorkload {
         .limit(own.between(1, Deployment.HOSTS))
         .forEach(server -> hosts.add(server.id()));
     long id = newShard(hosts.size());
+    create(id, hosts);
+    return () -> deleteIfCreated(id);
+  }
+
+  private void create(long id, Set<Long> hosts) {
     admin.once(
         "create " + id + " on " + hosts,
         shards -> shards.create(id, hosts),
@@ -197,7 +202,6 @@ final class PlacementWorkload {
             live.add(id);
           }
         });
-    return () -> deleteIfCreated(id);
   }
 
   private void deleteIfCreated(long id) {
@@ -219,20 +223,6 @@ final class PlacementWorkload {
                             ? shards.delete(id).thenApply(deleted -> true)
                             : CompletableFuture.completedFuture(false)),
         () -> {});
-  }
-
-  private void create() {
-    long id = ++lastShard;
-    Set<Long> hosts = drawHosts(Deployment.HOSTS);
-    admin.once(
-        "create " + id + " on " + hosts,
-        shards -> shards.create(id, hosts),
-        failure -> {
-          if (failure.isEmpty()) {
-            world.count(ShardEvent.CREATE, 0);
-            live.add(id);
-          }
-        });
   }
 
   /** Sometimes a host that does not fit, which the library must refuse. */

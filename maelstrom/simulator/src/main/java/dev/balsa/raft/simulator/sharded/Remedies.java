@@ -21,21 +21,11 @@ import org.jspecify.annotations.NullMarked;
  * How every drill ends: the operator does what the manual says, and the cluster must become whole.
  */
 @NullMarked
-final class Remedies {
+record Remedies(Deployment<?> world, DrillOperator operator, Backups backups) {
   private static final long CATALOG = Shards.CATALOG_GROUP;
 
   /** The last of a group's rounds has no faults. */
   private static final int ROUNDS = 3;
-
-  private final Deployment<?> world;
-  private final DrillOperator operator;
-  private final Backups backups;
-
-  Remedies(Deployment<?> world, DrillOperator operator, Backups backups) {
-    this.backups = backups;
-    this.world = world;
-    this.operator = operator;
-  }
 
   /** {@code touched}: the groups that may need the operator. */
   void apply(Set<Long> touched, Runnable afterRecovery) {

@@ -75,10 +75,8 @@ final class RollingUpgrade<R> {
         shards -> shards.raiseVersion(newer.version()),
         failure -> {
           if (failure.isEmpty()) {
-            world
-                .verdict()
-                .violated(
-                    Property.OUTCOMES, "the version was raised while a host runs the older one");
+            world.violated(
+                Property.OUTCOMES, "the version was raised while a host runs the older one");
           } else if (RaftException.from(failure.get())
               .code()
               .equals(RefusedException.UNSUPPORTED_VERSION)) {

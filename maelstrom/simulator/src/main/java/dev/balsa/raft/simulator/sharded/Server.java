@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.model.RecoveredLog;
-import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Excuse;
@@ -79,24 +78,18 @@ final class Server<R> extends Machine {
     exit();
     world.note("stopped", id(), what + ": " + failure.getMessage());
     String text = Verdict.describe(failure);
-    if (onTooOld != null && isTooOld(failure)) {
+    if (onTooOld != null
+        && Verdict.causes(failure).anyMatch(UnsupportedVersionException.class::isInstance)) {
       onTooOld.run();
     } else if (world.isRewritten) {
       // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
       world.marks().on(Excuse.RESTORED_HOST_RESTARTED);
       lastFailure = what + ": " + failure.getMessage();
     } else if (!disk().hasFailed() && !disk().isToldBy(failure) && !asksForRepair(failure)) {
-      world
-          .verdict()
-          .violated(
-              Property.NO_FAILURE,
-              "host %s (version %s) %s: %s".formatted(id(), release.version(), what, text));
+      world.violated(
+          Property.NO_FAILURE,
+          "host %s (version %s) %s: %s".formatted(id(), release.version(), what, text));
     }
-  }
-
-  private static boolean isTooOld(@Nullable Throwable failure) {
-    return failure != null
-        && (failure instanceof UnsupportedVersionException || isTooOld(failure.getCause()));
   }
 
   /** Counts the excuse if the disk itself is intact. */
@@ -110,12 +103,7 @@ final class Server<R> extends Machine {
 
   /** An intact volume has no reason to. */
   private boolean asksForRepair(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      if (cause instanceof PeerRefusalException refusal && refusal.isRepairedByRestart()) {
-        return mayGiveUpLog();
-      }
-    }
-    return false;
+    return SimulatedDisk.asksForRepair(failure) && mayGiveUpLog();
   }
 
   /**
@@ -126,7 +114,7 @@ final class Server<R> extends Machine {
   public void onReplaced() {
     world.note("set aside", id(), "its log");
     if (!mayGiveUpLog()) {
-      world.verdict().violated(Property.IDENTITY, "host " + id() + " gives up an intact log");
+      world.violated(Property.IDENTITY, "host " + id() + " gives up an intact log");
     } else if (wasReordered) {
       world.marks().on(Excuse.REORDERED_WRITE);
     }

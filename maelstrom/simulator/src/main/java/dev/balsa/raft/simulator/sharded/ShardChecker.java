@@ -127,15 +127,9 @@ final class ShardChecker<S, I, R> {
 
   void requireKept() {
     if (lastEntryUpTo(keptIndex) < keptIndex) {
-      world
-          .verdict()
-          .violated(
-              Property.LAST_COPY,
-              "shard "
-                  + shard
-                  + " was recovered without index "
-                  + keptIndex
-                  + ", which a host had");
+      world.violated(
+          Property.LAST_COPY,
+          "shard " + shard + " was recovered without index " + keptIndex + ", which a host had");
     }
   }
 
@@ -230,16 +224,14 @@ final class ShardChecker<S, I, R> {
 
   void checkNotRefused(ClientCall call) {
     if (call.index != 0 && call.possibleAttempts == 0) {
-      world
-          .verdict()
-          .violated(
-              Property.OUTCOMES,
-              "shard "
-                  + shard
-                  + ": every attempt of "
-                  + call.key
-                  + " was refused, but it ran at index "
-                  + call.index);
+      world.violated(
+          Property.OUTCOMES,
+          "shard "
+              + shard
+              + ": every attempt of "
+              + call.key
+              + " was refused, but it ran at index "
+              + call.index);
     }
   }
 
@@ -256,18 +248,16 @@ final class ShardChecker<S, I, R> {
       return;
     }
     if (entry == null || call.index != index) {
-      world
-          .verdict()
-          .violated(
-              Property.OUTCOMES,
-              "shard "
-                  + shard
-                  + ": a client got "
-                  + result
-                  + " at index "
-                  + index
-                  + ", but its command ran at index "
-                  + call.index);
+      world.violated(
+          Property.OUTCOMES,
+          "shard "
+              + shard
+              + ": a client got "
+              + result
+              + " at index "
+              + index
+              + ", but its command ran at index "
+              + call.index);
     } else {
       onReply(call, entry.first(), result, true);
     }
@@ -329,10 +319,8 @@ final class ShardChecker<S, I, R> {
       world.marks().on(Excuse.HISTORY_REWRITTEN);
       return;
     }
-    world
-        .verdict()
-        .violated(
-            property,
-            "shard %s on host %s at index %s: %s".formatted(shard, at.host(), at.index(), detail));
+    world.violated(
+        property,
+        "shard %s on host %s at index %s: %s".formatted(shard, at.host(), at.index(), detail));
   }
 }

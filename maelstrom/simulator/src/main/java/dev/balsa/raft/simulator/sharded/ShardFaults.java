@@ -24,12 +24,7 @@ public final class ShardFaults {
 
   /** A host comes back with empty volumes. */
   public static @Nullable Runnable emptyDisk(Deployment<?> world, SeededRandom random) {
-    Server<?> server = world.anyMember(random);
-    if (!server.isUp() || !server.disk().mayBeReplaced()) {
-      return null;
-    }
-    var unused = server.unmount();
-    return Fault.BY_ITSELF;
+    return returningVolumes(world, random) == null ? null : Fault.BY_ITSELF;
   }
 
   /** A host runs on empty volumes for a while, and then gets its own back. */

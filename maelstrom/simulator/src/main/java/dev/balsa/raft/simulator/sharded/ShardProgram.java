@@ -56,10 +56,6 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
     return server.id();
   }
 
-  boolean isRunning() {
-    return server.runs(process());
-  }
-
   Shards<C, R, ObservedStateMachine<Applied<R>>> shards() {
     return Objects.requireNonNull(shards);
   }

@@ -165,14 +165,9 @@ public final class ShardedRun<R> implements AutoCloseable {
       }
       if (world.trueMillis() > deadline) {
         world.noteReplicas();
-        world
-            .verdict()
-            .violated(
-                property,
-                "after "
-                    + SETTLE_MILLIS / 1000
-                    + " s without faults: "
-                    + String.join("; ", problems));
+        world.violated(
+            property,
+            "after " + SETTLE_MILLIS / 1000 + " s without faults: " + String.join("; ", problems));
       }
       world.passMillis(100);
     }

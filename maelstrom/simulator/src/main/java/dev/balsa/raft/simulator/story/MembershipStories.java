@@ -38,15 +38,13 @@ public final class MembershipStories extends Story {
       return null;
     }
     long step = chance.logUniform(SHORTEST_STEP, LONGEST_STEP);
-    world
-        .scheduler()
-        .after(
-            step,
-            () -> {
-              if (world.isOpen()) {
-                MemberFaults.leaderCrash(world, chance);
-              }
-            });
+    world.schedule(
+        step,
+        () -> {
+          if (world.isOpen()) {
+            MemberFaults.leaderCrash(world, chance);
+          }
+        });
     return Fault.BY_ITSELF;
   }
 
@@ -67,7 +65,7 @@ public final class MembershipStories extends Story {
     return MembershipFaults.change(
         world,
         chance,
-        (plan, operator) -> {
+        plan -> {
           if (MembershipFaults.mayShrink(world, chance, plan)) {
             plan.remove(world.leader().id());
           }
@@ -77,7 +75,7 @@ public final class MembershipStories extends Story {
   /** A member of another cluster is to be one of this one. */
   public static Runnable stranger(World<?> world, SeededRandom chance) {
     return MembershipFaults.change(
-        world, chance, (plan, operator) -> operator.admitStranger(plan::addLearner));
+        world, chance, plan -> world.operator().admitStranger(plan::addLearner));
   }
 
   /** A member is removed, does not hear of it, and campaigns for as long as it runs. */

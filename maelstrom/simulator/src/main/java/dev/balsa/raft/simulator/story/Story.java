@@ -82,15 +82,13 @@ public abstract class Story {
   }
 
   final void after(long nanos, Runnable step) {
-    world
-        .scheduler()
-        .after(
-            nanos,
-            () -> {
-              if (!ended) {
-                step.run();
-              }
-            });
+    world.schedule(
+        nanos,
+        () -> {
+          if (!ended) {
+            step.run();
+          }
+        });
   }
 
   /** Loses these messages until the scenario ends, in place of those named before. */
@@ -147,7 +145,7 @@ public abstract class Story {
   /** Something that a cluster owes only if nothing else is wrong with it. */
   final void require(boolean holds, String problem) {
     if (!holds && world.hasOneKindOfFault()) {
-      world.verdict().violated(Property.LIVENESS, problem);
+      world.violated(Property.LIVENESS, problem);
     }
   }
 

@@ -9,18 +9,10 @@ import java.util.function.Predicate;
  * Makes a schedule that fails shorter until no part of it can be left out (Zeller and Hildebrandt,
  * "Simplifying and isolating failure-inducing input", 2002): parts of ever smaller size are left
  * out, as long as what remains still fails.
+ *
+ * @param fails whether a schedule still fails; asked many times
  */
-final class Minimizer {
-  private final Predicate<List<String>> fails;
-
-  /**
-   * A minimizer.
-   *
-   * @param fails whether a schedule still fails; asked many times
-   */
-  Minimizer(Predicate<List<String>> fails) {
-    this.fails = fails;
-  }
+record Minimizer(Predicate<List<String>> fails) {
 
   /** A part of {@code failing} that fails, and no longer does with any one strike left out. */
   List<String> minimize(List<String> failing) {

@@ -81,7 +81,7 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
 
   /** The simulation as source code, without its duration and faults. */
   String source() {
-    return factorySource() + (user != null && user.hasPreset ? ".preset()" : "");
+    return factorySource() + (user != null && user.hasPreset() ? ".preset()" : "");
   }
 
   private String factorySource() {

@@ -22,14 +22,7 @@ import java.util.List;
  * A user's class that is to be simulated: a {@link Service}, a {@link ShardedService}, or a {@link
  * StateMachine} alone. It has a constructor without parameters, and need not be public.
  */
-final class UserCode {
-  final boolean hasPreset;
-  private final Constructor<?> constructor;
-
-  private UserCode(Constructor<?> constructor, boolean hasPreset) {
-    this.hasPreset = hasPreset;
-    this.constructor = constructor;
-  }
+record UserCode(Constructor<?> constructor, boolean hasPreset) {
 
   /**
    * Finds a class.

@@ -3,9 +3,15 @@ package dev.balsa.raft.simulator.coverage;
 
 import org.jspecify.annotations.NullMarked;
 
-/** The rare situations of runs with repair on. */
+/** The rare situations that the simulator notes itself, because no core traces them. */
 @NullMarked
-public enum RepairMark {
+public enum Situation {
+  DAMAGE_FOUND("a member finds its log damaged"),
+  END_LOST("a member's log has lost its end"),
+  DIRECTORY_REFUSED("another directory is refused"),
+  AMBUSH("a fault hits a transition"),
+
+  // With repair on.
   ENTRIES_REPAIRED("corrupt entries are repaired"),
   SNAPSHOT_REPAIRED("a corrupt snapshot is repaired"),
   LOG_FILE_REPAIRED("a corrupt log file is repaired locally"),
@@ -21,11 +27,21 @@ public enum RepairMark {
   COPY_UNDETECTABLE("an older copy is undetectable"),
   FULL_AT_FINDING("the disk is full when a finding must be stored"),
   QUORUM_LOST("no quorum keeps its state"),
-  DATA_LOST("needed data survives nowhere");
+  DATA_LOST("needed data survives nowhere"),
+
+  // The operator profiles.
+  FOUNDED_TWICE("a group is founded twice"),
+  FOUNDINGS_MEET("two foundings meet"),
+  ACCIDENT_STOPS("an accidental founding must stop"),
+  NO_PROOF("a log is kept for lack of proof"),
+  ENTRY_MISSING("a peer lacks the entry that a proof needs"),
+  SECOND_PROCESS_REFUSED("a second process of a member is refused"),
+  OLD_DISK_RETURNS("a disk returns after another has taken over"),
+  OLDER_COPY_VOTES("an undetected older copy votes or acknowledges");
 
   private final String text;
 
-  RepairMark(String text) {
+  Situation(String text) {
     this.text = text;
   }
 
