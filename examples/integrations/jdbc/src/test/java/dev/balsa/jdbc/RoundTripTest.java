@@ -18,6 +18,7 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
 import java.time.ZoneOffset;
+import java.time.temporal.ChronoField;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Calendar;
@@ -218,7 +219,14 @@ class RoundTripTest {
         times.map(
             value ->
                 Sample.of(
-                    "tm", value, row -> row.getTime(1).toLocalTime().withNano(value.getNano()))),
+                    "tm",
+                    value,
+                    row ->
+                        row.getTime(1)
+                            .toLocalTime()
+                            .with(
+                                ChronoField.NANO_OF_SECOND,
+                                value.get(ChronoField.NANO_OF_SECOND)))),
         both.map(
             value ->
                 Sample.of(

@@ -131,7 +131,8 @@ class SqliteFilesTest {
   void aFileIsConvertedWithItsWalButNotUnderAnotherConnection() throws Exception {
     released("a");
     Files.createDirectory(directory.resolve("killed"));
-    try (Connection unused = plain(fileOf("a"), "INSERT INTO notes VALUES ('c')")) {
+    try (Connection open = plain(fileOf("a"), "INSERT INTO notes VALUES ('c')")) {
+      assertThat(open.isClosed()).isFalse();
       for (String suffix : List.of("", "-wal")) {
         Files.copy(
             SqliteSpace.sibling(fileOf("a"), suffix),
@@ -219,7 +220,8 @@ class SqliteFilesTest {
   @Test
   void anImportIncludesTheWalOfItsSource() throws Exception {
     Path source = application("PRAGMA journal_mode = WAL", NOTES);
-    try (Connection unused = plain(source, GAPS)) {
+    try (Connection open = plain(source, GAPS)) {
+      assertThat(open.isClosed()).isFalse();
       assertThat(imported(source, NOTES).rows(ROWIDS)).containsExactly("7a", "40b");
     }
   }

@@ -47,7 +47,7 @@ final class ResultModel<S, I, O> extends ForwardingModel<S, I, O, Object> {
     if (expected instanceof NoChange same) {
       return actual instanceof Rejection || accepts(input, same.output(), actual);
     }
-    return expected instanceof Rejection || actual instanceof Rejection
+    return (expected instanceof Rejection || actual instanceof Rejection)
         ? Objects.equals(expected, actual)
         : delegate.accepts(input, (O) expected, (O) actual);
   }

@@ -93,6 +93,7 @@ class CallbackIsolationTest {
   }
 
   @Test
+  @SuppressWarnings("ThreadPriorityCheck") // the priority is what must not be inherited
   void threadsDoNotTakeAfterTheOneThatStartsThem() throws Exception {
     FutureTask<RaftNode<Boolean>> start =
         new FutureTask<>(

@@ -51,7 +51,7 @@ public final class Reruns {
   }
 
   private static long codeOf(String mark) {
-    return FIRST_CODE + Math.floorMod(mark.hashCode(), CODES);
+    return (long) FIRST_CODE + Math.floorMod(mark.hashCode(), CODES);
   }
 
   /** For how many further runs {@link #seedAt} is final when so many have been added. */
