@@ -208,6 +208,29 @@ class AutomaticSkipTest {
     assertHalted();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void memberThatIsBeingRemovedTakesNoCommandThatTheOthersCouldSkip(boolean isLeader) {
+    fixed.add(1L);
+    start(false);
+    long leader = isLeader ? 1 : 2;
+    if (group.leader() != leader) {
+      group.await(node(group.leader()).transferLeadership(leader));
+    }
+    group.run(Duration.ofSeconds(2));
+    var unused = node(leader).forceMembershipChange(MembershipChange.none().remove(1));
+    while (node(leader).status().membership().contains(1)) {
+      assertThat(group.step()).isTrue();
+    }
+
+    CompletableFuture<?> call = node(1).propose(plain(-3));
+
+    assertThat(group.failureOf(call)).hasMessageContaining("NOT_A_MEMBER");
+    group.run(Duration.ofSeconds(3));
+    group.crash(1);
+    assertSkipped(0, 5);
+  }
+
   @Test
   void failedCommitHalts() {
     start(true);

@@ -176,6 +176,10 @@ public final class Proposer<R> {
 
   /** Asks the core, or by way of it the leader; null if that one is to answer. */
   private ProposeResult ask(Proposal<R>[] batch) {
+    if (context.options.automaticSkipsPerMinute() > 0 && isRemovingItself(core.status())) {
+      // It would answer the command, and the members that stay could skip it without asking it.
+      return ProposeResult.refused(new Refusal(Refusal.Reason.NOT_A_MEMBER, 0));
+    }
     List<byte[]> commands = new ArrayList<>(batch.length);
     for (Proposal<R> proposal : batch) {
       commands.add(proposal.command);
@@ -187,6 +191,10 @@ public final class Proposer<R> {
     RequestId first = new RequestId(context.identity.bootEpoch(), lastSequence + 1);
     Refusal refusal = core.forward(first, commands);
     return refusal == null ? null : ProposeResult.refused(refusal);
+  }
+
+  private static boolean isRemovingItself(Status status) {
+    return status.role() == RoleType.LEADER && !status.membership().contains(status.self().id());
   }
 
   /**
