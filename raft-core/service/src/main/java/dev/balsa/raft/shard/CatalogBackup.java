@@ -6,11 +6,10 @@ import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RestoreLayout;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -39,14 +38,27 @@ final class CatalogBackup {
 
   /** The state and the list of shards come from one read, so they agree. */
   static CompletableFuture<GroupImage> capture(Cluster cluster) {
-    return cluster.node().read(() -> image(cluster));
+    RaftNode<?> node = cluster.node();
+    return node.read(() -> image(cluster))
+        .thenCompose(image -> requireNotOdd(node).thenApply(done -> image));
+  }
+
+  /** The node's own capture refuses an odd state, unless it was chosen, restored or recovered. */
+  private static CompletableFuture<?> requireNotOdd(RaftNode<?> node) {
+    return node.oddMembers().contains(node.self().id())
+        ? node.capture().thenAccept(CatalogBackup::discard)
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private static void discard(GroupImage image) {
+    try {
+      image.close();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static GroupImage image(Cluster cluster) {
-    if (cluster.node().oddMembers().contains(cluster.node().self().id())) {
-      String why = "a state check has found this replica of the catalog wrong; back up another";
-      throw new RefusedException(new Refusal(Refusal.Reason.RESTORING, 0, why));
-    }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       cluster.catalog().snapshot().writeTo(out);

@@ -118,6 +118,10 @@ final class Group {
     disks.put(id, disks.get(id).reopen());
   }
 
+  MemoryTransport transport(long id) {
+    return transports.get(id);
+  }
+
   MemoryLogEngine disk(long id) {
     return disks.get(id);
   }

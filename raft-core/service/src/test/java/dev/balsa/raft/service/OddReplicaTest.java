@@ -3,7 +3,11 @@ package dev.balsa.raft.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.RepairRequest;
+import dev.balsa.raft.message.RepairResponse;
+import dev.balsa.raft.message.Route;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.StateCheck;
@@ -13,6 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -205,6 +211,31 @@ class OddReplicaTest {
     group.start(2);
     group.runUntil(() -> installsOn(2) > 0);
     assertThat(totalOn(2)).isEqualTo(999);
+  }
+
+  @Test
+  void oddReplicaOffersNoSnapshotForARepair() {
+    start(false);
+    check();
+    group.nodes.values().forEach(node -> group.await(node.takeSnapshot()));
+    Map<Long, Boolean> offers = new TreeMap<>();
+    group.network.intercept(
+        (message, deliver) -> {
+          if (message instanceof RepairResponse response) {
+            offers.put(response.from(), response.snapshot() != null);
+          }
+          deliver.run();
+        });
+
+    Status asker = node(3).status();
+    for (long id = 1; id <= 2; id++) {
+      Route route = Route.of(asker, node(id).self());
+      group.transport(3).send(1, new RepairRequest(route, asker.hardState().term(), List.of()));
+    }
+    group.transport(3).flush();
+    group.run(Duration.ofSeconds(1));
+
+    assertThat(offers).isEqualTo(Map.of(1L, false, 2L, true));
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;
@@ -214,6 +215,28 @@ class ShardBackupTest {
     restore(backUp(), 1, 2, 3);
     hosts.assertPlaced(5, List.of(1L, 2L, 3L));
     assertThat(hosts.node(1).status().membership().featureLevel()).isEqualTo(2);
+  }
+
+  private void nameCatalogReplicaAsOdd(long host) {
+    var catalog = hosts.on(host).catalog();
+    Findings findings = new Findings(catalog.status().appliedIndex(), 0, List.of(host), List.of());
+    var checks = new Catalog(1).machineControl().orElseThrow().checks().orElseThrow();
+    hosts.await(catalog.propose(checks.findingsEntry(findings)));
+    hosts.run(5_000);
+  }
+
+  @Test
+  void oddCatalogReplicaIsBackedUpOnlyIfChosenOrRestored() throws IOException {
+    hosts.begin();
+    nameCatalogReplicaAsOdd(1);
+    assertThat(hosts.failureOf(hosts.on(1).capture(Shards.CATALOG_GROUP)))
+        .hasMessageContaining("back up another");
+
+    hosts.on(1).catalog().chooseState();
+    restore(backUp(), 1, 2, 3);
+
+    // The restored state has the findings, but they concern the old cluster's member.
+    assertThat(backUp().info().isSharded()).isTrue();
   }
 
   @Test
