@@ -178,7 +178,7 @@ final class ReplicaCommands {
 
     @Option(
         names = "--from-odd-leader",
-        description = "Also if a check has found the leader to differ from the majority.")
+        description = "Copy the state that a check has named as odd, and make its member lead.")
     boolean isOddStateRight;
 
     @Override
@@ -194,9 +194,17 @@ final class ReplicaCommands {
             "member %s leads group %s, and its state differs from the majority; replace that member, or pass --from-odd-leader if its state is the right one"
                 .formatted(report.getLeader(), id));
       }
+      long source = isOddStateRight ? oddSource(calls.survey(), id) : 0;
       tool.terminal.confirm(
-          "replaces the state of member %s of group %s by the leader's, and keeps its files"
-              .formatted(member, id));
+          "replaces the state of member %s of group %s by %s, and keeps its files"
+              .formatted(
+                  member, id, source == 0 ? "the leader's" : "that of odd member " + source));
+      if (source != 0) {
+        // Until it is chosen in this way, an odd member supplies nothing and gives up leadership.
+        Survey.Host odd = calls.survey().host(source);
+        calls.onHost(odd, stub -> stub.transferLeadership(AdminTool.target(id, source)));
+        calls.transfer(id, source);
+      }
       calls.onHost(host, stub -> stub.replaceState(AdminTool.target(id, member)));
       GroupReport replica = calls.refresh().replicasOf(id).get(member);
       while (replica != null && isBeingReplaced(replica)) {
@@ -215,6 +223,22 @@ final class ReplicaCommands {
       }
       tool.terminal.done("replaced the state of member " + member + " of group " + id);
       return 0;
+    }
+
+    /** The leader if it is odd, or else the only odd member but the replaced one; 0 if none. */
+    private long oddSource(Survey survey, long id) {
+      List<Long> odd =
+          survey.replicasOf(id).entrySet().stream()
+              .filter(each -> each.getValue().getOdd() && each.getKey() != member)
+              .map(Map.Entry::getKey)
+              .toList();
+      long leader = survey.group(id).getLeader();
+      if (odd.size() > 1 && !odd.contains(leader)) {
+        throw new AdminException(
+            "members %s are odd; replace those whose state is wrong first, and check again"
+                .formatted(odd));
+      }
+      return odd.contains(leader) ? leader : odd.stream().findFirst().orElse(0L);
     }
 
     /** A halted replica stays {@code FAILED} until it has the new state. */

@@ -327,13 +327,32 @@ class AdminToolTest {
 
     assertThat(run(4, "check")).containsPattern("2 +ODD").containsPattern("3 +EQUAL");
     TestCluster.await(() -> column("members", "problems").get(1).contains("differs"));
-    fails(1, "replace 3 --yes", "--from-odd-leader");
     fails(1, "replace 2", "not confirmed");
     fails(1, "replace 9 --yes", "host 9 is unknown");
     run(0, "replace 2 --yes");
     assertThat(odd.node.read(() -> odd.machine.total).get()).isEqualTo(5);
     assertThat(column("check", "outcome")).containsExactly("EQUAL", "EQUAL", "EQUAL");
     TestCluster.await(() -> odd.node.oddMembers().isEmpty());
+  }
+
+  @Test
+  void choosesTheOddStateAfterItsMemberHasGivenUpLeadership() throws Exception {
+    cluster.isPreset = true;
+    start(false);
+    TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
+    var odd = cluster.host(2);
+    odd.node.read(() -> odd.machine.total = 6).get();
+    run(4, "check");
+    TestCluster.await(() -> !odd.node.oddMembers().isEmpty() && odd.node.readyTerm() == 0);
+
+    fails(1, "replace 1 --from-odd-leader", "odd member 2");
+    run(0, "replace 1 --from-odd-leader --yes");
+    fails(1, "replace 3 --yes", "--from-odd-leader");
+    run(0, "replace 3 --from-odd-leader --yes");
+
+    var replaced = cluster.host(3);
+    assertThat(replaced.node.read(() -> replaced.machine.total).get()).isEqualTo(6);
+    assertThat(column("check", "outcome")).containsExactly("EQUAL", "EQUAL", "EQUAL");
   }
 
   @Test

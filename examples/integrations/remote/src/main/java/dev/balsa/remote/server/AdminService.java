@@ -191,12 +191,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void transferLeadership(Target in, StreamObserver<Empty> out) {
-    change(
-        "TransferLeadership",
-        in,
-        in.getGroup(),
-        out,
-        () -> node(in).transferLeadership(in.getMember()));
+    change("TransferLeadership", in, in.getGroup(), out, () -> transfer(node(in), in.getMember()));
+  }
+
+  /** A transfer that asks an odd member to make itself the leader chooses that member's state. */
+  private static CompletableFuture<?> transfer(RaftNode<?> node, long target) {
+    if (target == node.self().id() && node.oddMembers().contains(target)) {
+      node.chooseState();
+      return CompletableFuture.completedFuture(null);
+    }
+    return node.transferLeadership(target);
   }
 
   @Override

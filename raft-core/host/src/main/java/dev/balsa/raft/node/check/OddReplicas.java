@@ -120,7 +120,7 @@ public final class OddReplicas implements GroupPart {
   public void requireNotOdd() throws IOException {
     if (isSelfOdd()) {
       String why =
-          "a state check has named this replica as odd, so it supplies no state; start a member with the right state, or call chooseState() here if this one has it";
+          "a state check has named this replica as odd, so it supplies no state; start a member with the right state, or if this one has it, call chooseState() here or run 'balsa-admin replace MEMBER --from-odd-leader'";
       if (warnedAt != findings().index()) {
         warnedAt = findings().index();
         LOG.warn("member {}: group {}: {}", context.identity.member(), group.id(), why);
