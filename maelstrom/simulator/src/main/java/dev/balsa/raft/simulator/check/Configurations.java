@@ -8,10 +8,10 @@ import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -26,9 +26,7 @@ public final class Configurations {
   private final CommittedLog log;
 
   /** Everybody who ever ran, each data directory by itself. */
-  private final List<Observed> members = new ArrayList<>();
-
-  private final PerMember<Boolean> isKnown = new PerMember<>();
+  private final Set<Observed> members = new LinkedHashSet<>();
 
   /** What was in force somewhere and may yet be committed, by its entry. */
   private final TreeMap<EntryId, Membership> uncommitted = new TreeMap<>();
@@ -83,14 +81,7 @@ public final class Configurations {
   }
 
   public void onRecovered(Observed member, MemberLog found) {
-    meet(member);
-  }
-
-  private void meet(Observed member) {
-    if (isKnown.get(member) == null) {
-      isKnown.put(member, true);
-      members.add(member);
-    }
+    members.add(member);
   }
 
   public void onConfigured(Observed member, NodeView before, Membership next) {
@@ -120,7 +111,7 @@ public final class Configurations {
   }
 
   public void onTurn(Observed member, NodeView view) {
-    meet(member);
+    members.add(member);
     while (readTo < log.lastIndex()) {
       Entry entry = log.entry(++readTo);
       if (entry.type() == EntryType.CONFIGURATION) {

@@ -8,22 +8,16 @@ public final class ElectionSafety {
   private final Verdict verdict;
   private final TreeMap<Long, Observed> leaderOf = new TreeMap<>();
 
-  /** Who was seen leading last, and in which term: the same, as a rule, that is seen next. */
-  private Observed lastLeader;
-
-  private long lastTerm;
-
   public ElectionSafety(Verdict verdict) {
     this.verdict = verdict;
   }
 
   public void onTurn(Observed member, NodeView view) {
     long term = view.term();
-    if (!view.isLeader() || member == lastLeader && term == lastTerm) {
+    if (!view.isLeader()) {
       return;
     }
-    lastLeader = member;
-    lastTerm = term;
+
     Observed other = leaderOf.putIfAbsent(term, member);
     if (other != null && other != member) {
       verdict.violated(
@@ -33,7 +27,7 @@ public final class ElectionSafety {
 
   /** Who has led this term; null if nobody. */
   Observed leaderOf(long term) {
-    return term == lastTerm ? lastLeader : leaderOf.get(term);
+    return leaderOf.get(term);
   }
 
   /** In how many terms somebody led. */

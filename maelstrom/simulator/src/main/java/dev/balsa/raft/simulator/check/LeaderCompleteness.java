@@ -13,9 +13,6 @@ public final class LeaderCompleteness {
   private final CommittedLog committed;
   private final TreeSet<Long> checkedTerms = new TreeSet<>();
 
-  /** The term that was checked last: as a rule the one that is seen next. */
-  private long lastTerm;
-
   public LeaderCompleteness(Verdict verdict, CommittedLog committed) {
     this.verdict = verdict;
     this.committed = committed;
@@ -23,10 +20,9 @@ public final class LeaderCompleteness {
 
   public void onTurn(Observed member, NodeView view) {
     long term = view.term();
-    if (!view.isLeader() || term == lastTerm || !checkedTerms.add(term)) {
+    if (!view.isLeader() || !checkedTerms.add(term)) {
       return;
     }
-    lastTerm = term;
     // Not all that is known committed: a winner whose last vote was long on its way may lead an old
     // term when a later one has committed more already.
     EntryId last = committed.lastCommittedBefore(term);

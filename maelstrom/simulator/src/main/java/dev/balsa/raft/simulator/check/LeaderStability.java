@@ -17,15 +17,12 @@ import dev.balsa.raft.trace.TraceEvent;
  * nobody would notice one more; so the rules are watched, by each member's own ticks.
  */
 public final class LeaderStability {
-  /** What a member knows since its term, vote, role or leader last changed. */
-  private static final class Lease {
-    /** The tick before which its leader counts as alive. */
-    private long until;
-  }
 
   private final Verdict verdict;
   private final NodeOptions options;
-  private final PerMember<Lease> leases = new PerMember<>();
+
+  /** By member: the tick until which its leader counts as alive; 0 after a change of role. */
+  private final PerMember<Long> leases = new PerMember<>();
 
   LeaderStability(Verdict verdict, NodeOptions options) {
     this.verdict = verdict;
@@ -33,12 +30,12 @@ public final class LeaderStability {
   }
 
   public void onStarted(Observed member) {
-    leases.put(member, new Lease());
+    leases.put(member, 0L);
   }
 
   public void onSaid(Observed member, NodeView view, Message message) {
     if (message instanceof HeartbeatResponse) {
-      leases.get(member).until = view.ticks() + options.electionTicks();
+      leases.put(member, view.ticks() + options.electionTicks());
     } else if (message instanceof RequestVoteResponse vote
         && vote.granted()
         && isToIgnore(member, view)) {
@@ -58,11 +55,11 @@ public final class LeaderStability {
       violated(
           member + " takes the term of " + cause.from() + " while " + before.leader() + " leads");
     }
-    leases.get(member).until = 0;
+    leases.put(member, 0L);
   }
 
   private boolean hearsLeader(Observed member, NodeView view) {
-    return view.ticks() < leases.get(member).until;
+    return view.ticks() < leases.get(member);
   }
 
   /** Whether the newer term of the message that it takes must not count. */

@@ -15,17 +15,12 @@ import java.util.Map;
  * one predecessor.
  */
 public final class LogMatching {
-  /**
-   * What was seen at an index in one term.
-   *
-   * @param other in another term, null if that is all
-   */
-  private record Seen(Entry entry, EntryId before, Seen other) {}
+  /** An entry as it was first written, and its predecessor. */
+  private record Seen(Entry entry, EntryId before) {}
 
   private final Verdict verdict;
 
-  /** By index. */
-  private final Map<Long, Seen> seen = new LinkedHashMap<>();
+  private final Map<EntryId, Seen> seen = new LinkedHashMap<>();
 
   public LogMatching(Verdict verdict) {
     this.verdict = verdict;
@@ -55,14 +50,10 @@ public final class LogMatching {
   }
 
   private void check(Observed member, Entry entry, EntryId before) {
-    long index = entry.index();
-    Seen first = seen.get(index);
-    while (first != null && first.entry.term() != entry.term()) {
-      first = first.other;
-    }
+    Seen first = seen.get(entry.id());
     if (first == null) {
       if (before != null) {
-        seen.put(index, new Seen(entry, before, seen.get(index)));
+        seen.put(entry.id(), new Seen(entry, before));
       }
       return;
     }
@@ -79,10 +70,7 @@ public final class LogMatching {
 
   /** Null if no member has written it. */
   Entry find(EntryId id) {
-    Seen each = seen.get(id.index());
-    while (each != null && each.entry.term() != id.term()) {
-      each = each.other;
-    }
+    Seen each = seen.get(id);
     return each == null ? null : each.entry;
   }
 }

@@ -10,17 +10,7 @@ import dev.balsa.raft.model.Persist;
  */
 public final class Monotonicity {
   /** How a member stood after its last turn. */
-  private static final class Seen {
-    private int boot;
-    private long term;
-    private long commit;
-    private long applied;
-
-    @Override
-    public String toString() {
-      return "term " + term + ", commit " + commit + ", applied " + applied;
-    }
-  }
+  private record Seen(int boot, long term, long commit, long applied) {}
 
   private final Verdict verdict;
   private final PerMember<Seen> seen = new PerMember<>();
@@ -31,12 +21,10 @@ public final class Monotonicity {
 
   public void onTurn(Observed member, NodeView view) {
     Seen before = seen.get(member);
-    if (before == null) {
-      before = new Seen();
-      seen.put(member, before);
-    }
+    seen.put(member, new Seen(member.boot(), view.term(), view.commit(), view.applied()));
     boolean falls =
-        before.boot == member.boot()
+        before != null
+            && before.boot == member.boot()
             && (view.term() < before.term
                 || view.commit() < before.commit
                 || view.applied() < before.applied);
@@ -44,10 +32,6 @@ public final class Monotonicity {
       verdict.violated(
           Property.MONOTONICITY, member + " went from " + before + " to " + view.picture());
     }
-    before.boot = member.boot();
-    before.term = view.term();
-    before.commit = view.commit();
-    before.applied = view.applied();
   }
 
   public void onWrite(Observed member, Persist persist) {

@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Membership;
+import java.util.Arrays;
 import java.util.function.LongPredicate;
 
 /**
@@ -34,21 +35,14 @@ public final class Quorums {
   static boolean overlap(Membership one, Membership other) {
     IdSet voters =
         one.voters().plus(one.outgoingVoters()).plus(other.voters()).plus(other.outgoingVoters());
+    long[] ids = voters.toArray();
     for (long set = 0; set < 1L << voters.size(); set++) {
       long chosen = set;
-      LongPredicate isIn = id -> (chosen >> positionOf(id, voters) & 1) != 0;
+      LongPredicate isIn = id -> (chosen >> Arrays.binarySearch(ids, id) & 1) != 0;
       if (isQuorum(one, isIn) && isQuorum(other, isIn.negate())) {
         return false;
       }
     }
     return true;
-  }
-
-  private static int positionOf(long id, IdSet ids) {
-    int position = 0;
-    while (ids.at(position) != id) {
-      position++;
-    }
-    return position;
   }
 }

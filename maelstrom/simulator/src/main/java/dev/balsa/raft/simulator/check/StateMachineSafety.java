@@ -4,7 +4,6 @@ package dev.balsa.raft.simulator.check;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.simulator.time.Payloads;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -18,8 +17,8 @@ public final class StateMachineSafety {
   private final Verdict verdict;
   private final CommittedLog committed;
 
-  /** By index; null where there is none, or none that anybody has applied. */
-  private final ArrayList<byte[]> commands = new ArrayList<>();
+  /** By index: the commands that any member has applied. */
+  private final TreeMap<Long, byte[]> commands = new TreeMap<>();
 
   /** By member: the last index applied in its present run. */
   private final PerMember<Long> lastApplied = new PerMember<>();
@@ -34,27 +33,17 @@ public final class StateMachineSafety {
 
   /** The commands that were applied, by index. */
   public SortedMap<Long, byte[]> commands() {
-    SortedMap<Long, byte[]> all = new TreeMap<>();
-    for (int index = 0; index < commands.size(); index++) {
-      if (commands.get(index) != null) {
-        all.put((long) index, commands.get(index));
-      }
-    }
-    return all;
+    return new TreeMap<>(commands);
   }
 
   /** Whether this command was applied at this index. */
   public boolean isCommand(long index, byte[] command) {
-    return index < commands.size() && Arrays.equals(commands.get((int) index), command);
+    return Arrays.equals(commands.get(index), command);
   }
 
   /** The index of the last command at or below {@code index} that any member applied, or 0. */
   public long lastCommandUpTo(long index) {
-    int found = (int) Math.min(index, commands.size() - 1);
-    while (found > 0 && commands.get(found) == null) {
-      found--;
-    }
-    return Math.max(found, 0);
+    return Objects.requireNonNullElse(commands.floorKey(index), 0L);
   }
 
   public void onRecovered(Observed member, MemberLog found) {
@@ -82,20 +71,14 @@ public final class StateMachineSafety {
   public void onApplied(Observed member, long index, byte[] command) {
     Long previous = lastApplied.get(member);
     moveTo(member, index, index - 1);
-    while (commands.size() <= index) {
-      commands.add(null);
+    Long skipped = previous == null ? null : commands.higherKey(previous);
+    if (skipped != null && skipped < index) {
+      verdict.violated(
+          Property.STATE_MACHINE_SAFETY,
+          member + " applied " + index + " after " + previous + ", without " + skipped);
     }
-    for (long skipped = previous == null ? index : previous + 1; skipped < index; skipped++) {
-      if (commands.get((int) skipped) != null) {
-        verdict.violated(
-            Property.STATE_MACHINE_SAFETY,
-            member + " applied " + index + " after " + previous + ", without " + skipped);
-      }
-    }
-    byte[] other = commands.get((int) index);
-    if (other == null) {
-      commands.set((int) index, command);
-    } else if (!Arrays.equals(other, command)) {
+    byte[] other = commands.putIfAbsent(index, command);
+    if (other != null && !Arrays.equals(other, command)) {
       verdict.violated(
           Property.STATE_MACHINE_SAFETY,
           member

@@ -103,7 +103,7 @@ final class DurableShardMachine extends TypedDurableStateMachine<Long, Long> {
     DataInputStream in =
         new DataInputStream(new ByteArrayInputStream(Files.readAllBytes(from.resolve(STATE))));
     index = in.readLong();
-    state.readFrom(in);
+    state.restore(in.readNBytes(ShardState.BYTES));
     sessionRows.clear();
     while (in.available() > 0) {
       sessionRows.put(in.readNBytes(in.readInt()), in.readNBytes(in.readInt()));
@@ -114,7 +114,7 @@ final class DurableShardMachine extends TypedDurableStateMachine<Long, Long> {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeLong(index);
-    state.writeTo(out);
+    out.write(state.encode());
     for (Map.Entry<byte[], byte[]> row : sessionRows.entrySet()) {
       out.writeInt(row.getKey().length);
       out.write(row.getKey());

@@ -48,13 +48,7 @@ final class LeaseScenario {
   }
 
   private void after(long nanos, Runnable action) {
-    world.schedule(
-        nanos,
-        () -> {
-          if (world.isOpen()) {
-            action.run();
-          }
-        });
+    world.scheduleIfOpen(nanos, action);
   }
 
   private void set(LeaseReads settings) {
@@ -171,10 +165,7 @@ final class LeaseScenario {
   private void transfer() {
     SimulatedMember<?> leader = world.leader();
     if (leader != null) {
-      leader.run(
-          () -> {
-            var unused = leader.node().transferLeadership(0);
-          });
+      leader.ask(() -> leader.node().transferLeadership(0));
     }
   }
 

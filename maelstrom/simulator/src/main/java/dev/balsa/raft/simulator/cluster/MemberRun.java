@@ -86,7 +86,7 @@ final class MemberRun<R> extends Program {
       builder.machineDirectory(member.machines().directory());
     }
     builder
-        .transport(world.wiring().transport(member.id(), process().transport()))
+        .transport(world.setup().wiring().transport(member.id(), process().transport()))
         .options(drawOptions());
   }
 
@@ -110,9 +110,9 @@ final class MemberRun<R> extends Program {
    */
   private NodeOptions drawOptions() {
     boolean isSwitched =
-        !world.options().preVote() && !world.isWithoutPreVote() && member.chance().oneIn(3);
+        !world.options().preVote() && !world.setup().withoutPreVote() && member.chance().oneIn(3);
     return isSwitched
-        ? Settings.drawWithPreVote(world.chance(), world.features(), world.focus())
+        ? Settings.drawWithPreVote(world.chance(), world.setup().features(), world.focus())
         : world.options();
   }
 
@@ -199,7 +199,7 @@ final class MemberRun<R> extends Program {
   }
 
   /** A client has asked for something, and got this. */
-  void onRequest(CompletableFuture<?> answer) {
+  <T> CompletableFuture<T> onRequest(CompletableFuture<T> answer) {
     long calledAt = view.ticks();
     answer.handle(
         (result, failure) -> {
@@ -217,6 +217,7 @@ final class MemberRun<R> extends Program {
       waiting.removeIf(CompletableFuture::isDone);
       world.checkers().resources().onWaiting(observed, waiting.size());
     }
+    return answer;
   }
 
   /**

@@ -21,14 +21,8 @@ public final class MembershipPlan {
 
   public MembershipPlan(Membership from) {
     this.from = from;
-    addAll(from.voters(), voters);
-    addAll(from.learners().plus(from.learnersNext()), learners);
-  }
-
-  private static void addAll(IdSet ids, TreeSet<Long> set) {
-    for (int i = 0; i < ids.size(); i++) {
-      set.add(ids.at(i));
-    }
+    Arrays.stream(from.voters().toArray()).forEach(voters::add);
+    Arrays.stream(from.learners().plus(from.learnersNext()).toArray()).forEach(learners::add);
   }
 
   private static IdSet ids(TreeSet<Long> set) {
@@ -89,10 +83,7 @@ public final class MembershipPlan {
 
   /** Those whom no step concerns yet; a change has at most one for each. */
   public IdSet untouched(IdSet of) {
-    TreeSet<Long> left = new TreeSet<>();
-    addAll(of, left);
-    left.removeAll(touched);
-    return ids(left);
+    return IdSet.of(Arrays.stream(of.toArray()).filter(id -> !touched.contains(id)).toArray());
   }
 
   public void addVoter(Member member) {

@@ -268,13 +268,7 @@ public final class Operator<R> {
     Runnable action = onNextElection;
     onNextElection = null;
     if (action != null) {
-      world.schedule(0, () -> ifOpen(action));
-    }
-  }
-
-  private void ifOpen(Runnable action) {
-    if (world.isOpen()) {
-      action.run();
+      world.scheduleIfOpen(0, action);
     }
   }
 
@@ -438,7 +432,7 @@ public final class Operator<R> {
   /** One who waits to be admitted and does not know the leader's address cannot answer it. */
   private void maybeIntroduce(SimulatedMember<R> member) {
     SimulatedMember<R> leader = world.leader();
-    if (leader != null && member.isUp() && member.isStrangerTo(leader.id())) {
+    if (leader != null && member.isUp() && member.current().isStrangerTo(leader.id())) {
       member.crash(CrashMode.KEEP_ALL);
       member.start();
     }

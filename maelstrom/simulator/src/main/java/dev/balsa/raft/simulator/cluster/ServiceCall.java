@@ -81,7 +81,8 @@ record ServiceCall<R>(
       send(
           at,
           write,
-          () -> at.propose(question.command(), mayFence && world.leadership().drawFenced()),
+          () ->
+              at.current().propose(question.command(), mayFence && world.leadership().drawFenced()),
           applied -> onApplied(write, applied),
           reply);
     }
@@ -92,7 +93,7 @@ record ServiceCall<R>(
         world,
         at,
         toString(),
-        () -> question.request(at.instance()),
+        () -> question.request(at.current().instance()),
         (output, failure) -> {
           Rejection rejection = Rejection.of(failure);
           if (failure == null || rejection != null) {
@@ -117,7 +118,7 @@ record ServiceCall<R>(
         world,
         at,
         toString(),
-        () -> at.onRequest(request.get()),
+        () -> at.current().onRequest(request.get()),
         (result, failure) -> {
           if (failure instanceof RefusedException) {
             logged.refused();

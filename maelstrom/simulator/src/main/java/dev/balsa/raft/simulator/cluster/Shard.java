@@ -265,13 +265,12 @@ final class Shard {
     }
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // Either may fail; the checkers see what follows.
   private void use(ShardReplica replica, RaftNode<?> node, boolean isOpen) {
     ShardReplica.Run stopped = replica.stoppedRun();
     if (isOpen && chance.oneIn(40)) {
-      replica.member.run(() -> node.transferLeadership(0));
+      replica.member.ask(() -> node.transferLeadership(0));
     } else if (isOpen && chance.oneIn(40)) {
-      replica.member.run(node::takeSnapshot);
+      replica.member.ask(node::takeSnapshot);
     } else if (isOpen && focus.hasLeases() && chance.oneIn(5)) {
       replica.member.run(() -> node.setLeaseReads(LeaseScenario.drawSettings(chance, focus)));
     } else if (stopped != null && chance.oneIn(40)) {
@@ -310,7 +309,6 @@ final class Shard {
     }
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // It is asked again until it shows in the status.
   private void maybeReconfigure(ShardReplica at, RaftNode<?> node) {
     Status status = node.status();
     long id = evicted.member.id();
@@ -327,7 +325,7 @@ final class Shard {
     }
     if (status.role() == RoleType.LEADER && !change.equals(none)) {
       MembershipChange asked = change;
-      at.member.run(() -> node.changeMembership(asked));
+      at.member.ask(() -> node.changeMembership(asked));
     }
   }
 

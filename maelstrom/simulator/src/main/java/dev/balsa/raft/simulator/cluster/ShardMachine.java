@@ -3,12 +3,6 @@ package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 
@@ -42,21 +36,11 @@ final class ShardMachine extends TypedStateMachine<Long, Long, byte[]> {
 
   @Override
   protected byte[] state() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try {
-      state.writeTo(new DataOutputStream(bytes));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return Arrays.copyOf(bytes.toByteArray(), bytes.size() + paddingBytes);
+    return Arrays.copyOf(state.encode(), ShardState.BYTES + paddingBytes);
   }
 
   @Override
   protected void restoreState(byte[] bytes) {
-    try {
-      state.readFrom(new DataInputStream(new ByteArrayInputStream(bytes)));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    state.restore(bytes);
   }
 }

@@ -2,9 +2,7 @@
 package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.simulator.check.Property;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -14,6 +12,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ShardState {
+  static final int BYTES = 2 * Long.BYTES;
+
   private final ShardSafety safety;
   private final BooleanSupplier isAlive;
   private long count;
@@ -51,15 +51,15 @@ final class ShardState {
     return count;
   }
 
-  void writeTo(DataOutputStream out) throws IOException {
+  byte[] encode() {
     requireRunning();
-    out.writeLong(count);
-    out.writeLong(digest);
+    return ByteBuffer.allocate(BYTES).putLong(count).putLong(digest).array();
   }
 
-  void readFrom(DataInputStream in) throws IOException {
+  /** Ignores any padding. */
+  void restore(byte[] bytes) {
     requireRunning();
-    count = in.readLong();
-    digest = in.readLong();
+    count = ByteBuffer.wrap(bytes).getLong(0);
+    digest = ByteBuffer.wrap(bytes).getLong(Long.BYTES);
   }
 }

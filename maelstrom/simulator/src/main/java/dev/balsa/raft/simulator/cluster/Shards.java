@@ -35,7 +35,7 @@ public final class Shards {
         world.focus() != Focus.NONE
             || (chance.oneIn(world.repairs() ? 2 : 4)
                 && !world.hasOneKindOfFault()
-                && world.wiring().equals(Wiring.STRAIGHT));
+                && world.setup().wiring().equals(Wiring.STRAIGHT));
   }
 
   boolean isEnabled() {

@@ -7,7 +7,6 @@ import dev.balsa.raft.message.MemberQuery;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.NodeView;
@@ -23,14 +22,12 @@ import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.host.Program;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.FileImage;
-import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.MemberMachine;
 import dev.balsa.raft.simulator.service.ObservedStateMachine;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.wal.fs.FileSystem;
 import dev.balsa.raft.wal.sim.CrashMode;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
@@ -83,13 +80,8 @@ public final class SimulatedMember<R> extends Machine {
     return machines.database();
   }
 
-  Instance<R> instance() {
-    return current.instance();
-  }
-
-  /** Whether it waits to be admitted to the cluster, and has no address of this member. */
-  boolean isStrangerTo(long other) {
-    return current.isStrangerTo(other);
+  MemberRun<R> current() {
+    return current;
   }
 
   public RaftNode<R> node() {
@@ -154,12 +146,12 @@ public final class SimulatedMember<R> extends Machine {
 
   @Override
   protected FileSystem wrap(FileSystem files) {
-    return world.wiring().fileSystem(id(), files);
+    return world.setup().wiring().fileSystem(id(), files);
   }
 
   @Override
   protected LogEngine wrap(LogEngine engine) {
-    return world.wiring().logEngine(id(), engine);
+    return world.setup().wiring().logEngine(id(), engine);
   }
 
   @Override
@@ -278,16 +270,6 @@ public final class SimulatedMember<R> extends Machine {
     world.trace().note("taken away", id(), "let in by " + peer);
     setStopped(true);
     exit();
-  }
-
-  /** A client has asked for something, and got this. */
-  <T> CompletableFuture<T> onRequest(CompletableFuture<T> answer) {
-    current.onRequest(answer);
-    return answer;
-  }
-
-  CompletableFuture<Indexed<R>> propose(byte[] command, boolean mayFence) {
-    return current.propose(command, mayFence);
   }
 
   /** The host has stopped by itself. */

@@ -186,8 +186,8 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     return conversation;
   }
 
-  Wiring wiring() {
-    return setup.wiring;
+  Setup<R> setup() {
+    return setup;
   }
 
   public LeadershipSettings leadership() {
@@ -222,15 +222,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
 
   public Focus focus() {
     return setup.focus;
-  }
-
-  Set<Feature> features() {
-    return setup.features;
-  }
-
-  /** Whether no member ever runs with pre-vote. */
-  boolean isWithoutPreVote() {
-    return setup.withoutPreVote;
   }
 
   /** Whether the cluster has to serve again once all is healed. */
@@ -324,12 +315,17 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     boolean isPromise =
         message instanceof RequestVoteResponse || message instanceof AppendEntriesResponse;
     if (isPromise && !member.disk().isDoubtful() && promises.isDue()) {
-      MemberLog image = member.disk().image();
-      if (image == null) {
-        violated(Property.DURABILITY, member.observed() + " promises with nothing on its disk");
-      } else {
-        checkers.durability().onRecovered(member.observed(), image);
-      }
+      inspect(member);
+    }
+  }
+
+  /** Compares what the member has promised with what a power cut would leave on its disk. */
+  public void inspect(SimulatedMember<R> member) {
+    MemberLog image = member.disk().image();
+    if (image == null) {
+      violated(Property.DURABILITY, member.observed() + " has nothing on its disk");
+    } else {
+      checkers.durability().onRecovered(member.observed(), image);
     }
   }
 

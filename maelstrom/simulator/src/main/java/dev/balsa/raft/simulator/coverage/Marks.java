@@ -98,33 +98,29 @@ public final class Marks {
       for (RoleType role : RoleType.values()) {
         for (Relation term : Relation.values()) {
           String name = words(type) + " of " + words(term) + " term as " + words(role);
-          names.add(exclude(Exclusions.excludes(type, role, term), name));
-          if (Exclusions.isRare(type, role, term)) {
-            RARE.add(name);
-          }
+          names.add(
+              classify(
+                  name,
+                  Exclusions.excludes(type, role, term),
+                  Exclusions.isRare(type, role, term)));
         }
       }
     }
     for (RoleType from : RoleType.values()) {
       for (RoleType to : RoleType.values()) {
         String name = words(from) + " becomes " + words(to);
-        names.add(exclude(Exclusions.excludes(from, to), name));
+        names.add(classify(name, Exclusions.excludes(from, to), false));
       }
     }
     for (PeerViolation.Kind kind : PeerViolation.Kind.values()) {
       String name = "dropped for " + words(kind);
-      names.add(exclude(Exclusions.excludes(kind), name));
-      if (Exclusions.isRare(kind)) {
-        RARE.add(name);
-      }
+      names.add(classify(name, Exclusions.excludes(kind), Exclusions.isRare(kind)));
     }
     for (Asked asked : Asked.values()) {
       for (Refusal.Reason reason : Refusal.Reason.values()) {
         String name = words(asked) + " refused for " + words(reason);
-        names.add(exclude(Exclusions.excludes(asked, reason), name));
-        if (Exclusions.isRare(asked, reason)) {
-          RARE.add(name);
-        }
+        names.add(
+            classify(name, Exclusions.excludes(asked, reason), Exclusions.isRare(asked, reason)));
       }
     }
     for (Operation operation : Operation.values()) {
@@ -141,9 +137,11 @@ public final class Marks {
     return List.copyOf(names);
   }
 
-  private static String exclude(boolean isExcluded, String name) {
+  private static String classify(String name, boolean isExcluded, boolean isRare) {
     if (isExcluded) {
       EXCLUDED.add(name);
+    } else if (isRare) {
+      RARE.add(name);
     }
     return name;
   }

@@ -43,18 +43,29 @@ public record DiskContents(MemberLog log, List<EntryId> corrupt, boolean hasSnap
   }
 
   private static boolean isIntact(Wal wal, EntryId snapshot) {
-    if (snapshot.index() == 0) {
+    try {
+      readSnapshot(wal, Observed.GROUP, snapshot);
       return true;
-    }
-    try (SnapshotStore.Source source = wal.snapshots().open(Observed.GROUP, snapshot)) {
-      byte[] buffer = new byte[4096];
-      long position = 0;
-      while (source != null && position < source.size()) {
-        position += source.read(position, buffer, 0, buffer.length);
-      }
-      return source != null;
     } catch (IOException e) {
       return false;
+    }
+  }
+
+  /** Empty at index 0; throws if it is missing or corrupt. */
+  public static byte[] readSnapshot(Wal wal, long group, EntryId id) throws IOException {
+    if (id.index() == 0) {
+      return new byte[0];
+    }
+    try (SnapshotStore.Source source = wal.snapshots().open(group, id)) {
+      if (source == null) {
+        throw new IOException("the snapshot " + id + " is missing");
+      }
+      byte[] state = new byte[Math.toIntExact(source.size())];
+      int at = 0;
+      while (at < state.length) {
+        at += source.read(at, state, at, state.length - at);
+      }
+      return state;
     }
   }
 

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.disk;
 
-import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.service.MachineOwner;
 import java.util.List;
 
 /** A member, as its disk sees it. */
-public interface DiskOwner {
+public interface DiskOwner extends MachineOwner {
   long id();
-
-  Observed observed();
 
   /** Whether the cluster could go on without it as well: only then its disk may be harmed. */
   boolean canBeSpared();
@@ -24,9 +22,6 @@ public interface DiskOwner {
 
   /** To be run at each write on behalf of this group's current run: it must not have stopped. */
   Runnable writeCheck(long group);
-
-  /** The power has failed in the midst of something: from here on nothing that it does counts. */
-  void onPowerFailed();
 
   /** Whether it runs with repair on. */
   boolean repairs();

@@ -93,9 +93,6 @@ public final class SimulatedDisk {
   /** Called when the disk fills up under a write of the state file; null if it does not. */
   private Runnable onFullAtFinding;
 
-  /** What the log changed last, and most likely changes next. */
-  private Path lastOfLog;
-
   /** The file that {@link #damage} hit last; null if none. */
   private Path damagedFile;
 
@@ -292,11 +289,7 @@ public final class SimulatedDisk {
   }
 
   private long segments() {
-    long count = 0;
-    for (Path file : files.files()) {
-      count += isSegment(file) ? 1 : 0;
-    }
-    return count;
+    return Damage.files(files, SEGMENT_SUFFIX).size();
   }
 
   private static boolean isSegment(Path file) {
@@ -305,11 +298,7 @@ public final class SimulatedDisk {
 
   /** Whether it is the log's directory, or lies right in it. */
   private boolean isOfLog(Path path) {
-    if (path != lastOfLog && !DIRECTORY.equals(path) && !DIRECTORY.equals(path.getParent())) {
-      return false;
-    }
-    lastOfLog = path;
-    return true;
+    return DIRECTORY.equals(path) || DIRECTORY.equals(path.getParent());
   }
 
   private void noteOfLog(Operation operation, Path path) {
@@ -443,15 +432,7 @@ public final class SimulatedDisk {
    * as the log can know.
    */
   boolean isSynced() {
-    if (lies) {
-      return true;
-    }
-    for (Path file : files.unsyncedFiles()) {
-      if (isSegment(file)) {
-        return false;
-      }
-    }
-    return true;
+    return lies || files.unsyncedFiles().stream().noneMatch(SimulatedDisk::isSegment);
   }
 
   /**

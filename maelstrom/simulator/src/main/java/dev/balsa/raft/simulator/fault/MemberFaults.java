@@ -136,20 +136,15 @@ public final class MemberFaults {
   /** Half of the time in the midst of what one of them does with its disk. */
   private static void cutPower(Cluster<?> world, SeededRandom chance, CrashMode mode) {
     List<? extends Machine> members = world.members();
-    Runnable all =
-        () -> {
-          // Once all is healed nobody would start them again.
-          if (world.isOpen()) {
-            members.forEach(member -> member.crash(mode));
-          }
-        };
+    Runnable all = () -> members.forEach(member -> member.crash(mode));
     if (chance.oneIn(2)) {
       all.run();
       return;
     }
     Machine first = world.anyMember(chance);
     first.disk().crashAfter(1 + chance.below(MAX_DISK_OPERATIONS), mode);
-    first.onNextCrash(() -> world.schedule(0, all));
+    // Once all is healed nobody would start them again.
+    first.onNextCrash(() -> world.scheduleIfOpen(0, all));
   }
 
   /** A member, often the leader, is shut down in an orderly way and started again. */

@@ -8,7 +8,6 @@ import dev.balsa.raft.simulator.cluster.Operator;
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import java.util.function.Consumer;
 
 /** What people change of who is a member, while everything else goes wrong. */
 public final class MembershipFaults {
@@ -21,23 +20,41 @@ public final class MembershipFaults {
 
   private MembershipFaults() {}
 
-  /** Asks for the steps that {@code steps} adds to a plan, if it adds any. */
-  public static Runnable change(
-      World<?> world, SeededRandom chance, Consumer<MembershipPlan> steps) {
-    SimulatedMember<?> leader = world.leader();
-    if (leader == null) {
-      return null;
-    }
-    MembershipPlan plan = new MembershipPlan(leader.view().membership());
-    steps.accept(plan);
-    return world.operator().carryOut(plan, chance) ? Fault.BY_ITSELF : null;
+  /** Adds steps to a plan; none if nothing of the kind can be done. */
+  public interface Steps {
+    void add(World<?> world, SeededRandom chance, MembershipPlan plan);
+  }
+
+  /** The fault in which the operator asks for these steps. */
+  public static Fault change(Steps steps) {
+    return (cluster, chance) -> {
+      if (!(cluster instanceof World<?> world) || world.leader() == null) {
+        return null;
+      }
+      MembershipPlan plan = new MembershipPlan(world.leader().view().membership());
+      steps.add(world, chance, plan);
+      return world.operator().carryOut(plan, chance) ? Fault.BY_ITSELF : null;
+    };
+  }
+
+  /** One of the five simple changes, or else these steps. */
+  public static Steps draw(SeededRandom chance, Steps sixth) {
+    return switch (chance.below(6)) {
+      case 0 -> MembershipFaults::grow;
+      case 1 -> MembershipFaults::promote;
+      case 2 -> MembershipFaults::demote;
+      case 3 -> MembershipFaults::remove;
+      case 4 -> MembershipFaults::replace;
+      default -> sixth;
+    };
   }
 
   private static long any(IdSet ids, SeededRandom chance) {
     return ids.isEmpty() ? 0 : ids.at(chance.below(ids.size()));
   }
 
-  private static void grow(World<?> world, SeededRandom chance, MembershipPlan plan) {
+  /** A new member comes, as a voter or to learn first. */
+  public static void grow(World<?> world, SeededRandom chance, MembershipPlan plan) {
     Operator<?> operator = world.operator();
     if (plan.size() >= world.bootstrap().addresses().size() + MAX_GROWTH) {
       return;
@@ -49,7 +66,8 @@ public final class MembershipFaults {
     }
   }
 
-  private static void promote(SeededRandom chance, MembershipPlan plan) {
+  /** A learner is to vote. */
+  public static void promote(World<?> world, SeededRandom chance, MembershipPlan plan) {
     long learner = any(plan.untouched(plan.learners()), chance);
     if (learner != 0) {
       plan.promote(learner);
@@ -68,14 +86,16 @@ public final class MembershipFaults {
     return mayShrink(world, chance, plan) ? any(plan.untouched(plan.voters()), chance) : 0;
   }
 
-  private static void demote(World<?> world, SeededRandom chance, MembershipPlan plan) {
+  /** A voter is to learn only. */
+  public static void demote(World<?> world, SeededRandom chance, MembershipPlan plan) {
     long voter = dispensable(world, chance, plan);
     if (voter != 0) {
       plan.demote(voter);
     }
   }
 
-  private static void remove(World<?> world, SeededRandom chance, MembershipPlan plan) {
+  /** A member goes, the leader perhaps. */
+  public static void remove(World<?> world, SeededRandom chance, MembershipPlan plan) {
     long member =
         chance.oneIn(4)
             ? any(plan.untouched(plan.learners()), chance)
@@ -85,10 +105,11 @@ public final class MembershipFaults {
     }
   }
 
-  private static void replace(SeededRandom chance, MembershipPlan plan, Operator<?> operator) {
+  /** One goes and another comes, at once. */
+  public static void replace(World<?> world, SeededRandom chance, MembershipPlan plan) {
     long old = any(plan.untouched(plan.voters()), chance);
     if (old != 0) {
-      replace(chance, plan, operator, old);
+      replace(chance, plan, world.operator(), old);
     }
   }
 
@@ -106,31 +127,6 @@ public final class MembershipFaults {
     if (member != 0) {
       plan.describe(member, World.addressOf(member) + "\nrack " + chance.below(10));
     }
-  }
-
-  /** A new member comes, as a voter or to learn first. */
-  public static Runnable growth(World<?> world, SeededRandom chance) {
-    return change(world, chance, plan -> grow(world, chance, plan));
-  }
-
-  /** A learner is to vote. */
-  public static Runnable promotion(World<?> world, SeededRandom chance) {
-    return change(world, chance, plan -> promote(chance, plan));
-  }
-
-  /** A voter is to learn only. */
-  public static Runnable demotion(World<?> world, SeededRandom chance) {
-    return change(world, chance, plan -> demote(world, chance, plan));
-  }
-
-  /** A member goes, the leader perhaps. */
-  public static Runnable removal(World<?> world, SeededRandom chance) {
-    return change(world, chance, plan -> remove(world, chance, plan));
-  }
-
-  /** One goes and another comes, at once. */
-  public static Runnable replacement(World<?> world, SeededRandom chance) {
-    return change(world, chance, plan -> replace(chance, plan, world.operator()));
   }
 
   /** Whoever asks does not know who leads, what is in force by now, or who is a member at all. */
@@ -160,22 +156,10 @@ public final class MembershipFaults {
   }
 
   /** Several things at once. */
-  public static Runnable reshuffle(World<?> world, SeededRandom chance) {
-    return change(
-        world,
-        chance,
-        plan -> {
-          int steps = 2 + chance.below(MAX_STEPS - 1);
-          for (int i = 0; i < steps; i++) {
-            switch (chance.below(6)) {
-              case 0 -> grow(world, chance, plan);
-              case 1 -> promote(chance, plan);
-              case 2 -> demote(world, chance, plan);
-              case 3 -> remove(world, chance, plan);
-              case 4 -> replace(chance, plan, world.operator());
-              default -> describe(chance, plan);
-            }
-          }
-        });
+  public static void reshuffle(World<?> world, SeededRandom chance, MembershipPlan plan) {
+    int steps = 2 + chance.below(MAX_STEPS - 1);
+    for (int i = 0; i < steps; i++) {
+      draw(chance, (any, own, same) -> describe(own, same)).add(world, chance, plan);
+    }
   }
 }

@@ -221,7 +221,8 @@ public final class NetworkFaults {
     long step = chance.logUniform(1_000_000, 200_000_000);
     for (int i = 0; i < count; i++) {
       long id = row.get(i).id();
-      world.schedule(i * step, () -> clogIfOpen(world, id));
+      // Not once all is healed: nobody would free it again.
+      world.scheduleIfOpen(i * step, () -> world.network().clog(id, true));
     }
     List<Machine> order = Victims.shuffled(world, chance);
     return () -> {
@@ -231,12 +232,5 @@ public final class NetworkFaults {
         world.schedule((count + i) * step, () -> world.network().clog(id, false));
       }
     };
-  }
-
-  /** Not once all is healed: nobody would free it again. */
-  private static void clogIfOpen(Cluster<?> world, long id) {
-    if (world.isOpen()) {
-      world.network().clog(id, true);
-    }
   }
 }

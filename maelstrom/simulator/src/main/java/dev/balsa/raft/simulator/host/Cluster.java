@@ -195,6 +195,17 @@ public abstract class Cluster<M extends Machine> {
     scheduler.after(delayNanos, action);
   }
 
+  /** The same, unless the faults have ended by then. */
+  public final void scheduleIfOpen(long delayNanos, Runnable action) {
+    schedule(
+        delayNanos,
+        () -> {
+          if (isOpen) {
+            action.run();
+          }
+        });
+  }
+
   /** Lets time pass until then, or until a property is violated. */
   public final void runUntil(long nanos) {
     while (verdict.violation() == null && scheduler.runNext(nanos)) {

@@ -16,7 +16,6 @@ import dev.balsa.raft.simulator.network.SimulatedNetwork;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
 import dev.balsa.raft.simulator.network.TransportOwner;
 import dev.balsa.raft.simulator.service.HostedMachines;
-import dev.balsa.raft.simulator.service.MachineOwner;
 import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.LogEngine;
@@ -29,6 +28,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.concurrent.Future;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -37,8 +38,7 @@ import org.jspecify.annotations.Nullable;
  * or killed at any moment, also in the middle of a write. A subclass says what the process runs.
  */
 @NullMarked
-public abstract class Machine
-    implements SimulatedNetwork.Endpoint, TransportOwner, DiskOwner, MachineOwner {
+public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwner, DiskOwner {
   /** For {@link #slowApply}: longer than any run. */
   public static final long HANGS = 1L << 47;
 
@@ -277,6 +277,14 @@ public abstract class Machine
       afterwards.remove().run();
     }
     return true;
+  }
+
+  /** As {@link #run}, for a call that may fail: the checkers see what follows from it. */
+  public final boolean ask(Supplier<? extends Future<?>> call) {
+    return run(
+        () -> {
+          var unused = call.get();
+        });
   }
 
   /** Runs the action once the pause is over; not at all if the process is not paused. */

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
@@ -160,7 +161,7 @@ final class CopyChecker {
   /** This volume is treated as out of date. */
   void onHarm(TrackedVolume volume, String what) {
     boolean isOriginal =
-        fleet.foundings.isReal(volume.foundings.getOrDefault(Mistake.MAIN, Founding.NONE))
+        fleet.foundings.isReal(volume.foundings.getOrDefault(Observed.GROUP, Founding.NONE))
             && !volume.isCorrupt
             && !volume.hasPromisedWhileOutdated
             && !isOutdated(volume);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.mistake;
 
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
@@ -10,11 +12,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /** Mistakes with data directories. Each lasts a while, and ends with the real disks in place. */
 @NullMarked
-final class DirectoryMistakes {
+public final class DirectoryMistakes {
   private final Fleet fleet;
   private final Recovery recovery;
   private final Turbulence turbulence;
@@ -23,11 +26,27 @@ final class DirectoryMistakes {
   /** The volumes that the operator has taken out, by machine. */
   private final Map<Site, TrackedVolume> originals = new LinkedHashMap<>();
 
-  DirectoryMistakes(Fleet fleet, SeededRandom chance) {
+  private DirectoryMistakes(Fleet fleet, SeededRandom chance) {
     this.fleet = fleet;
     this.recovery = fleet.recovery;
     this.turbulence = new Turbulence(fleet, chance.fork("turbulence"));
     this.chance = chance;
+  }
+
+  /** The operator makes this mistake and undoes it; then the cluster must serve all its data. */
+  public static Fault mistake(Consumer<DirectoryMistakes> mistake) {
+    return (cluster, chance) -> {
+      if (!(cluster instanceof Fleet fleet)) {
+        return null;
+      }
+      if (fleet.copies.rolledBackMembers() > 0) {
+        fleet.marks().on(Excuse.ENDS_AFTER_COPY);
+        return null;
+      }
+      mistake.accept(new DirectoryMistakes(fleet, chance));
+      fleet.recovery.requireServed("after a mistake, with every real disk back");
+      return Fault.BY_ITSELF;
+    };
   }
 
   /** Between {@code least} and {@code most} of the members' machines, in random order. */
@@ -62,7 +81,7 @@ final class DirectoryMistakes {
   }
 
   /** Any set of members starts with empty volumes, at times while the others restart. */
-  void emptyAny() {
+  public void emptyAny() {
     List<Site> emptied = anySet();
     if (chance.oneIn(2)) {
       fleet.members().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
@@ -76,7 +95,7 @@ final class DirectoryMistakes {
   /**
    * All are emptied. The first real disk to return has a corrupt state file, so it needs a proof.
    */
-  void emptyAllAndCorruptOne() {
+  public void emptyAllAndCorruptOne() {
     List<Site> all = choose(fleet.members().size(), fleet.members().size());
     TrackedVolume first = all.get(0).volume();
     empty(all, Volume.CLUSTER);
@@ -88,7 +107,7 @@ final class DirectoryMistakes {
   }
 
   /** One member is emptied and told to join, while all restart. It must not stay unnoticed. */
-  void emptyAndJoin() {
+  public void emptyAndJoin() {
     Site emptied = choose(1, 1).get(0);
     Map<Long, Site.Placement> before = new TreeMap<>(emptied.groups);
     emptied.groups.replaceAll((group, was) -> new Site.Placement(was.members(), true));
@@ -104,7 +123,7 @@ final class DirectoryMistakes {
   }
 
   /** A quorum is emptied, and cannot reach the rest; in half of the cases only after a moment. */
-  void emptyQuorumBehindPartition() {
+  public void emptyQuorumBehindPartition() {
     List<Site> emptied = quorumButNotAll();
     empty(emptied, Volume.CLUSTER);
     fleet.pass(chance.oneIn(2) ? 0 : chance.between(0, fleet.timeouts(3)));
@@ -118,7 +137,7 @@ final class DirectoryMistakes {
   }
 
   /** A quorum is emptied beside members of another cluster, which then become unreachable. */
-  void emptyQuorumBesideOtherCluster() {
+  public void emptyQuorumBesideOtherCluster() {
     List<Site> emptied = quorumButNotAll();
     empty(allBut(emptied), "another cluster");
     empty(emptied, Volume.CLUSTER);
@@ -130,7 +149,7 @@ final class DirectoryMistakes {
   }
 
   /** Copies run at other addresses beside their originals, as in a test of backups. */
-  void copyBeside() {
+  public void copyBeside() {
     List<Site> copied = anySet();
     for (Site home : copied) {
       fleet.spareOf(home).groups.putAll(home.groups);
@@ -145,7 +164,7 @@ final class DirectoryMistakes {
   }
 
   /** Members are stopped, and start again from fresh copies of their directories. */
-  void copyInPlace() {
+  public void copyInPlace() {
     for (Site machine : anySet()) {
       machine.crash(CrashMode.KEEP_ALL);
       replace(machine, fleet.copyOf(machine.volume()));
@@ -155,7 +174,7 @@ final class DirectoryMistakes {
   }
 
   /** Members restart and take part, and are then restored from backups of before the restart. */
-  void restoreEarlierStarts() {
+  public void restoreEarlierStarts() {
     Map<Site, TrackedVolume> backups = new LinkedHashMap<>();
     for (Site machine : choose(1, fleet.minority())) {
       backups.put(machine, fleet.copyOf(machine.volume()));
@@ -168,7 +187,7 @@ final class DirectoryMistakes {
   }
 
   /** Any members are restored from backups, often of the current run, which peers cannot detect. */
-  void restoreBackups() {
+  public void restoreBackups() {
     Map<Site, TrackedVolume> backups = new LinkedHashMap<>();
     anySet().forEach(machine -> backups.put(machine, fleet.copyOf(machine.volume())));
     turbulence.last();
@@ -177,12 +196,12 @@ final class DirectoryMistakes {
     returnDisks();
   }
 
-  void foundShardTwice() {
+  public void foundShardTwice() {
     new ShardMistake(fleet, recovery, turbulence, ++fleet.lastGroup).make(chance);
   }
 
   /** Two or more members get each other's volumes. */
-  void swap() {
+  public void swap() {
     List<Site> swapped = choose(2, fleet.members().size());
     List<TrackedVolume> volumes = swapped.stream().map(Site::volume).toList();
     for (int i = 0; i < swapped.size(); i++) {

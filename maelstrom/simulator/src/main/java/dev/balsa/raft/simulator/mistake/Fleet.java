@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.mistake;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.cluster.Settings;
 import dev.balsa.raft.simulator.disk.Volume;
@@ -81,7 +82,7 @@ public final class Fleet extends Cluster<Site> {
   /** Starts the members, and waits until they serve. */
   public void begin(Fault newTurbulence) {
     turbulence = newTurbulence;
-    lastGroup = chance().fork("groups").between(Mistake.MAIN, Mistake.MAIN + 1);
+    lastGroup = chance().fork("groups").between(Observed.GROUP, Observed.GROUP + 1);
     trace()
         .note(
             "settings",
@@ -89,7 +90,7 @@ public final class Fleet extends Cluster<Site> {
             "groups %s, requireAllFounders %s, groups added late %s, %s"
                 .formatted(lastGroup, has(Feature.ALL_FOUNDERS), addsGroupsLate, options()));
     for (Site site : members()) {
-      for (long group = Mistake.MAIN; group <= lastGroup; group++) {
+      for (long group = Observed.GROUP; group <= lastGroup; group++) {
         site.groups.put(group, new Site.Placement(founders, false));
       }
       site.mount(emptyVolume(site.id(), Volume.CLUSTER));

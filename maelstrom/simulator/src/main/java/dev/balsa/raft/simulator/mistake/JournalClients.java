@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.client.Clients;
 import dev.balsa.raft.simulator.client.Operation;
 import dev.balsa.raft.simulator.client.Requests;
@@ -35,7 +36,7 @@ final class JournalClients extends Clients<Site> {
   protected Operation<Site, ?> next(SeededRandom own, long client, Site at) {
     List<Long> groups = List.copyOf(at.groups.keySet());
     return new JournalCall(
-        groups.isEmpty() ? Mistake.MAIN : groups.get(own.below(groups.size())), own.oneIn(3));
+        groups.isEmpty() ? Observed.GROUP : groups.get(own.below(groups.size())), own.oneIn(3));
   }
 
   /** {@code then} learns whether it succeeded. */

@@ -2,13 +2,12 @@
 package dev.balsa.raft.simulator.mistake;
 
 import dev.balsa.raft.model.Entry;
-import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.IndexRange;
 import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.simulator.disk.DiskContents;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.time.SeededRandom;
-import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.CrashMode;
@@ -52,7 +51,7 @@ record StoredGroup(BitSet commands, BitSet committed, long firstIndex, long comm
 
   private static StoredGroup read(Wal wal, long group) throws IOException {
     RecoveredLog log = wal.recover(group);
-    BitSet committed = readSnapshot(wal, group, log.snapshot().id());
+    BitSet committed = BitSet.valueOf(DiskContents.readSnapshot(wal, group, log.snapshot().id()));
     BitSet commands = (BitSet) committed.clone();
     long commit = Math.max(log.hardState().commit(), log.snapshot().index());
     long next = log.firstIndex();
@@ -67,19 +66,5 @@ record StoredGroup(BitSet commands, BitSet committed, long firstIndex, long comm
       }
     }
     return new StoredGroup(commands, committed, log.firstIndex(), commit);
-  }
-
-  private static BitSet readSnapshot(Wal wal, long group, EntryId id) throws IOException {
-    if (id.index() == 0) {
-      return new BitSet();
-    }
-    try (SnapshotStore.Source source = wal.snapshots().open(group, id)) {
-      byte[] state = new byte[Math.toIntExact(source.size())];
-      int at = 0;
-      while (at < state.length) {
-        at += source.read(at, state, at, state.length - at);
-      }
-      return BitSet.valueOf(state);
-    }
   }
 }

@@ -281,15 +281,9 @@ public final class Ending<R> {
 
   private void compareDisks() {
     for (SimulatedMember<R> member : world.survivors()) {
-      if (member.disk().isDoubtful() || !member.isRunning() || !member.repair().isIntact()) {
-        continue;
+      if (!member.disk().isDoubtful() && member.isRunning() && member.repair().isIntact()) {
+        world.inspect(member);
       }
-      MemberLog image = member.disk().image();
-      if (image == null) {
-        world.violated(Property.DURABILITY, member.observed() + " has nothing on its disk");
-        return;
-      }
-      world.checkers().durability().onRecovered(member.observed(), image);
     }
   }
 

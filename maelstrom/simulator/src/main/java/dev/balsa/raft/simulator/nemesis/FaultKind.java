@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
+import static dev.balsa.raft.simulator.fault.MembershipFaults.change;
+import static dev.balsa.raft.simulator.mistake.DirectoryMistakes.mistake;
+import static dev.balsa.raft.simulator.sharded.Drills.drill;
 import static dev.balsa.raft.simulator.story.Story.settled;
 import static dev.balsa.raft.simulator.story.Story.story;
 
@@ -19,10 +22,10 @@ import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.RepairFaults;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.host.Feature;
-import dev.balsa.raft.simulator.mistake.Mistake;
+import dev.balsa.raft.simulator.mistake.DirectoryMistakes;
 import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import dev.balsa.raft.simulator.sharded.Deployment;
-import dev.balsa.raft.simulator.sharded.Drill;
+import dev.balsa.raft.simulator.sharded.Drills;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ElectionStories;
@@ -112,17 +115,17 @@ public enum FaultKind {
       seldom(), seconds(), service(DatabaseFaults::older).or(shards(ShardFaults::olderDatabase))),
 
   // Membership.
-  GROWTH(often(), moment(), service(MembershipFaults::growth)),
-  PROMOTION(often(), moment(), service(MembershipFaults::promotion)),
-  DEMOTION(often(), moment(), service(MembershipFaults::demotion)),
-  REMOVAL(seldom(), moment(), service(MembershipFaults::removal)),
-  REPLACEMENT(seldom(), moment(), service(MembershipFaults::replacement)),
-  RESHUFFLE(seldom(), moment(), service(MembershipFaults::reshuffle)),
+  GROWTH(often(), moment(), change(MembershipFaults::grow)),
+  PROMOTION(often(), moment(), change(MembershipFaults::promote)),
+  DEMOTION(often(), moment(), change(MembershipFaults::demote)),
+  REMOVAL(seldom(), moment(), change(MembershipFaults::remove)),
+  REPLACEMENT(seldom(), moment(), change(MembershipFaults::replace)),
+  RESHUFFLE(seldom(), moment(), change(MembershipFaults::reshuffle)),
   MISTAKEN_CHANGE(seldom(), moment(), service(MembershipFaults::mistake)),
   INTERRUPTED_CHANGE(rarely(), moment(), service(MembershipStories::interruptedChange)),
   HASTY_CHANGE(rarely(), moment(), service(MembershipStories::hastyChange)),
-  LEADER_REMOVAL(rarely(), moment(), service(MembershipStories::leaderRemoval)),
-  STRANGER(rarely(), moment(), service(MembershipStories::stranger)),
+  LEADER_REMOVAL(rarely(), moment(), change(MembershipStories::leaderRemoval)),
+  STRANGER(rarely(), moment(), change(MembershipStories::stranger)),
   OUTCAST(rarely(), minutes(), story(MembershipStories::new, MembershipStories::outcast)),
   UNHEARD_PROMOTION(
       rarely(), minutes(), story(MembershipStories::new, MembershipStories::unheardPromotion)),
@@ -208,28 +211,30 @@ public enum FaultKind {
   OVERLOAD(soon(), tenSeconds(), settled(LinkStories::new, LinkStories::overload)),
 
   // Procedures: an operator's work of several steps. They run one after the other.
-  EMPTY_MEMBERS(soon(), moment(), Mistake.EMPTY_MEMBERS),
-  EMPTY_ALL_AND_CORRUPT_ONE(soon(), moment(), Mistake.EMPTY_ALL_AND_CORRUPT_ONE),
-  EMPTY_AND_JOIN(soon(), moment(), Mistake.EMPTY_AND_JOIN),
-  EMPTY_QUORUM_BEHIND_PARTITION(soon(), moment(), Mistake.EMPTY_QUORUM_BEHIND_PARTITION),
-  EMPTY_QUORUM_BESIDE_OTHER_CLUSTER(soon(), moment(), Mistake.EMPTY_QUORUM_BESIDE_OTHER_CLUSTER),
-  COPIES_BESIDE_ORIGINALS(soon(), moment(), Mistake.COPIES_BESIDE_ORIGINALS),
-  COPIES_IN_PLACE(soon(), moment(), Mistake.COPIES_IN_PLACE),
-  RESTORED_EARLIER_STARTS(soon(), moment(), Mistake.RESTORED_EARLIER_STARTS),
-  RESTORED_BACKUPS(soon(), moment(), Mistake.RESTORED_BACKUPS),
-  SWAPPED_DIRECTORIES(soon(), moment(), Mistake.SWAPPED_DIRECTORIES),
-  SHARD_FOUNDED_TWICE(soon(), moment(), Mistake.SHARD_FOUNDED_TWICE),
-  RESTORED_SNAPSHOTS(soon(), moment(), shards(Drill.RESTORED_SNAPSHOTS::begin)),
-  FORCED_RECOVERY(soon(), moment(), shards(Drill.FORCED_RECOVERY::begin)),
-  UNMOUNTED_START(soon(), moment(), shards(Drill.UNMOUNTED_START::begin)),
-  DISK_UNDER_SMALL_SHARD(soon(), moment(), shards(Drill.DISK_UNDER_SMALL_SHARD::begin)),
-  CREATE_ON_DEAD_HOST(soon(), moment(), shards(Drill.CREATE_ON_DEAD_HOST::begin)),
-  IDLE_WITH_SLOW_CLOCK(soon(), moment(), shards(Drill.IDLE_WITH_SLOW_CLOCK::begin)),
-  LOST_QUORUM(soon(), moment(), shards(Drill.LOST_QUORUM::begin)),
-  LOST_MOVE_TARGET(soon(), moment(), shards(Drill.LOST_MOVE_TARGET::begin)),
-  RESTORED_LEFTOVER(soon(), moment(), shards(Drill.RESTORED_LEFTOVER::begin)),
-  SHARD_FROM_BACKUP(soon(), moment(), shards(Drill.SHARD_FROM_BACKUP::begin)),
-  CLUSTER_FROM_BACKUP(soon(), moment(), shards(Drill.CLUSTER_FROM_BACKUP::begin));
+  EMPTY_MEMBERS(soon(), moment(), mistake(DirectoryMistakes::emptyAny)),
+  EMPTY_ALL_AND_CORRUPT_ONE(soon(), moment(), mistake(DirectoryMistakes::emptyAllAndCorruptOne)),
+  EMPTY_AND_JOIN(soon(), moment(), mistake(DirectoryMistakes::emptyAndJoin)),
+  EMPTY_QUORUM_BEHIND_PARTITION(
+      soon(), moment(), mistake(DirectoryMistakes::emptyQuorumBehindPartition)),
+  EMPTY_QUORUM_BESIDE_OTHER_CLUSTER(
+      soon(), moment(), mistake(DirectoryMistakes::emptyQuorumBesideOtherCluster)),
+  COPIES_BESIDE_ORIGINALS(soon(), moment(), mistake(DirectoryMistakes::copyBeside)),
+  COPIES_IN_PLACE(soon(), moment(), mistake(DirectoryMistakes::copyInPlace)),
+  RESTORED_EARLIER_STARTS(soon(), moment(), mistake(DirectoryMistakes::restoreEarlierStarts)),
+  RESTORED_BACKUPS(soon(), moment(), mistake(DirectoryMistakes::restoreBackups)),
+  SWAPPED_DIRECTORIES(soon(), moment(), mistake(DirectoryMistakes::swap)),
+  SHARD_FOUNDED_TWICE(soon(), moment(), mistake(DirectoryMistakes::foundShardTwice)),
+  RESTORED_SNAPSHOTS(soon(), moment(), drill(Drills::restoreSnapshots)),
+  FORCED_RECOVERY(soon(), moment(), drill(Drills::force)),
+  UNMOUNTED_START(soon(), moment(), drill(Drills::startUnmounted)),
+  DISK_UNDER_SMALL_SHARD(soon(), moment(), drill(Drills::replaceDiskUnderSmallShard)),
+  CREATE_ON_DEAD_HOST(soon(), moment(), drill(Drills::createOnDeadHost)),
+  IDLE_WITH_SLOW_CLOCK(soon(), moment(), drill(Drills::idleWithSlowClock)),
+  LOST_QUORUM(soon(), moment(), drill(Drills::loseQuorum)),
+  LOST_MOVE_TARGET(soon(), moment(), drill(Drills::loseMoveTarget)),
+  RESTORED_LEFTOVER(soon(), moment(), drill(Drills::restoreLeftover)),
+  SHARD_FROM_BACKUP(soon(), moment(), drill(Drills::loseBackedUpShard)),
+  CLUSTER_FROM_BACKUP(soon(), moment(), drill(Drills::restoreCluster));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {
@@ -345,10 +350,10 @@ public enum FaultKind {
 
   /** Whether it is one of the {@code operator} profiles' mistakes. */
   public boolean isOperatorMistake() {
-    return fault instanceof Mistake;
+    return isProcedure() && !isDrill();
   }
 
-  /** Whether it is a {@link Drill}. */
+  /** Whether it is one of the {@link Drills}. */
   public boolean isDrill() {
     return compareTo(RESTORED_SNAPSHOTS) >= 0;
   }

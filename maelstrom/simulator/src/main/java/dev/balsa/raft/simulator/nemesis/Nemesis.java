@@ -109,6 +109,7 @@ public final class Nemesis {
       if (strike.kind().isProcedure() && strike.atNanos() < durationNanos) {
         world.runUntil(Math.max(world.scheduler().now(), beganAt + strike.atNanos()));
         if (world.verdict().violation() == null && world.scheduler().now() < end) {
+          world.trace().note("procedure", 0, strike.kind().toString());
           begin(strike);
         }
       }

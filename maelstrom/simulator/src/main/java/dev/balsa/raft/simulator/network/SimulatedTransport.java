@@ -262,7 +262,7 @@ public final class SimulatedTransport implements Transport {
     if (peers[(int) id] != peer) {
       return;
     }
-    SimulatedTransport remote = world.directory().find(id);
+    SimulatedTransport remote = world.directory().apply(id);
     if (remote == null
         && world.network().isConnected(id(), id)
         && world.chance().between(0, 1) == 0) {
@@ -326,7 +326,7 @@ public final class SimulatedTransport implements Transport {
 
   private boolean isAlive(Incoming known) {
     return known != null
-        && world.directory().find(known.from.id()) == known.from
+        && world.directory().apply(known.from.id()) == known.from
         && known.from.isOpen()
         && known.connection == world.network().connection(known.from.id(), id());
   }

@@ -72,7 +72,7 @@ final class SnapshotTransfer {
   }
 
   private void open() throws IOException {
-    remote = world.directory().find(request.from().id());
+    remote = world.directory().apply(request.from().id());
     if (remote == null || !remote.isOpen() || !remote.isMember(request.from())) {
       throw new IOException("member " + request.from() + " is not there");
     }
@@ -143,7 +143,7 @@ final class SnapshotTransfer {
   }
 
   private void requireReachable() throws IOException {
-    boolean isUp = remote.isOpen() && world.directory().find(remote.id()) == remote;
+    boolean isUp = remote.isOpen() && world.directory().apply(remote.id()) == remote;
     if (!isUp || !local.isReachable(remote)) {
       throw broken();
     }
@@ -179,7 +179,7 @@ final class SnapshotTransfer {
   private void releaseSource() {
     SnapshotStore.Source open = source;
     source = null;
-    if (open != null && world.directory().find(remote.id()) == remote) {
+    if (open != null && world.directory().apply(remote.id()) == remote) {
       remote.later(0, () -> remote.closeSnapshot(open));
     }
   }

@@ -4,33 +4,22 @@ package dev.balsa.raft.simulator.network;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.service.MachineOwner;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 
 /** A member, as its transport sees it. */
-public interface TransportOwner {
+public interface TransportOwner extends MachineOwner {
   long id();
-
-  default Observed observed() {
-    return new Observed(id());
-  }
 
   /** The configuration in force. */
   default Membership membership() {
     return Membership.NONE;
   }
 
-  /** Whether the process is there; it may be paused. */
-  boolean isRunning();
-
   boolean isPaused();
 
   /** Whether it runs a version that says more in each message than today's. */
-  default boolean isOfNextVersion() {
-    return false;
-  }
-
-  /** Lets this happen on this run of the member; after its pause if it is paused then. */
-  void later(long delayNanos, Runnable action);
+  boolean isOfNextVersion();
 
   /**
    * Does this as the member: if its disk fails under it, the member crashes.

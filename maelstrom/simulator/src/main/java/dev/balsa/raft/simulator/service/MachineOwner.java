@@ -4,7 +4,7 @@ package dev.balsa.raft.simulator.service;
 import dev.balsa.raft.simulator.check.Observed;
 import org.jspecify.annotations.NullMarked;
 
-/** The simulated host that a state machine runs on. */
+/** The simulated host that a state machine, a disk and a transport belong to. */
 @NullMarked
 public interface MachineOwner {
   Observed observed();

@@ -61,7 +61,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
    */
   final int untimedVersion;
 
-  /** Whether a {@link Drill} has taken over. It ends the run with checks of its own. */
+  /** Whether one of the {@link Drills} has taken over. It ends the run with checks of its own. */
   boolean isDrill;
 
   /** Whether hosts run on volumes that lack what they have promised. */

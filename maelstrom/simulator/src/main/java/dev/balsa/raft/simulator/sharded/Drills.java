@@ -8,6 +8,7 @@ import dev.balsa.raft.simulator.check.Quorums;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
@@ -27,12 +28,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
-/** What each {@link Drill} does before the {@link Remedies}. */
+/**
+ * An operator's recoveries from more than the fault budget allows. A drill stops the workload, lets
+ * the cluster settle, and ends the run with its own checks: a shard whose data still exists must
+ * serve it, and every other state must have an exit.
+ */
 @NullMarked
-final class Drills {
+public final class Drills {
   /** The groups that may need the operator. */
   final Set<Long> touched = new TreeSet<>();
 
@@ -49,6 +55,22 @@ final class Drills {
     this.operator = operator;
     this.random = random;
     this.backups = new Backups(world, operator, random);
+  }
+
+  /** These steps, and then the {@link Remedies}; no fault if another drill has ended the run. */
+  public static Fault drill(Consumer<Drills> steps) {
+    return (cluster, random) -> {
+      if (!(cluster instanceof Deployment<?> world) || world.isDrill) {
+        return null;
+      }
+      DrillOperator operator = new DrillOperator(world, random);
+      if (operator.takeOver()) {
+        Drills drills = new Drills(world, operator, random);
+        steps.accept(drills);
+        new Remedies(world, operator, drills.backups).apply(drills.touched, drills.afterRecovery);
+      }
+      return Fault.BY_ITSELF;
+    };
   }
 
   private void rewriteHistory() {
@@ -82,7 +104,7 @@ final class Drills {
    * Takes a snapshot of every volume, and restores them all. Between the earlier snapshots and the
    * later ones, a shard is created, moved or written to.
    */
-  void restoreSnapshots() {
+  public void restoreSnapshots() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
     operator.createAndUse(operator.anyHosts(random.between(1, 2)));
     Map<Long, Volume> logs = new TreeMap<>();
@@ -154,7 +176,7 @@ final class Drills {
    * One host is restored from before its only replica of a shard moved away. It starts alone
    * several times, which raises that replica's term and index. Later the shard is moved back.
    */
-  void restoreLeftover() {
+  public void restoreLeftover() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
     Server<?> source = hosts.get(0);
     long target = hosts.get(1).id();
@@ -183,7 +205,7 @@ final class Drills {
   }
 
   /** Two hosts die or lose their disks, while a third lags. One may return after the recovery. */
-  void loseQuorum() {
+  public void loseQuorum() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
     long shard = operator.createAndUse(hosts);
     Runnable reconnect = NetworkFaults.isolate(world, hosts.get(2));
@@ -216,7 +238,7 @@ final class Drills {
    * The only replica of a shard moves, and the target is lost at some step before the source's
    * removal.
    */
-  void loseMoveTarget() {
+  public void loseMoveTarget() {
     List<Server<?>> hosts = operator.anyHosts(2);
     long shard = operator.createAndUse(hosts.subList(0, 1));
     long target = hosts.get(1).id();
@@ -242,7 +264,7 @@ final class Drills {
   }
 
   /** Forces one host, and lets the others join empty. Only the survivor's shards can return. */
-  void force() {
+  public void force() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.HOSTS);
     Server<?> survivor = hosts.get(0);
     Set<Long> kept = Set.copyOf(survivor.host().runningGroups());
@@ -269,7 +291,7 @@ final class Drills {
   }
 
   /** One or two hosts start once without their volumes, and then get them back. */
-  void startUnmounted() {
+  public void startUnmounted() {
     List<Server<?>> hosts = operator.anyHosts(random.between(1, 3));
     operator.createAndUse(hosts);
     List<Server<?>> unmounted = hosts.subList(0, hosts.size() / 2 + 1);
@@ -279,7 +301,7 @@ final class Drills {
   }
 
   /** A host of a shard with one or two replicas gets new disks. */
-  void replaceDiskUnderSmallShard() {
+  public void replaceDiskUnderSmallShard() {
     List<Server<?>> hosts = operator.anyHosts(random.between(1, 2));
     operator.createAndUse(hosts);
     onLost(hosts.subList(0, 1));
@@ -287,7 +309,7 @@ final class Drills {
   }
 
   /** After a backup, all hosts of a shard get new disks. At most one of them is a founder. */
-  void loseBackedUpShard() {
+  public void loseBackedUpShard() {
     List<Server<?>> hosts = operator.anyHosts(2);
     if (hosts.stream().allMatch(host -> host.id() <= Deployment.REPLICAS)) {
       hosts = hosts.subList(0, 1);
@@ -301,7 +323,7 @@ final class Drills {
   }
 
   /** A backup founds a new cluster of three or more of the hosts. */
-  void restoreCluster() {
+  public void restoreCluster() {
     operator.createAndUse(operator.anyHosts(random.between(1, 3)));
     backups.take();
     if (backups.exists()) {
@@ -311,7 +333,7 @@ final class Drills {
   }
 
   /** A shard is created on a host that has just died for good. That succeeds or is refused. */
-  void createOnDeadHost() {
+  public void createOnDeadHost() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
     Set<Long> ids = DrillOperator.idsOf(hosts);
     long shard = world.operator.newShard(hosts.size());
@@ -332,7 +354,7 @@ final class Drills {
    * One wall clock is an hour behind, and a shard that has been idle loses its leader. A lease that
    * starts from a stale time would end early.
    */
-  void idleWithSlowClock() {
+  public void idleWithSlowClock() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
     long shard = operator.createAndUse(hosts);
     hosts.get(0).clock().setWallError(-Duration.ofHours(1).toMillis());

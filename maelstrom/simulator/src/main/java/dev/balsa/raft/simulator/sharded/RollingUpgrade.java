@@ -12,28 +12,13 @@ import org.jspecify.annotations.NullMarked;
  * binary.
  */
 @NullMarked
-final class RollingUpgrade<R> {
+record RollingUpgrade<R>(
+    Deployment<R> world,
+    AdminClient admin,
+    Release<?, R, ?> older,
+    Release<?, R, ?> newer,
+    long runMillis) {
   private static final String REFUSAL = "the refusal of the old binary";
-
-  private final Deployment<R> world;
-  private final AdminClient admin;
-  private final Release<?, R, ?> older;
-  private final Release<?, R, ?> newer;
-  private final long pauseMillis;
-
-  RollingUpgrade(
-      Deployment<R> world,
-      AdminClient admin,
-      Release<?, R, ?> older,
-      Release<?, R, ?> newer,
-      long runMillis) {
-    this.world = world;
-    this.admin = admin;
-    this.older = older;
-    this.newer = newer;
-    // The three rounds take half of the run.
-    this.pauseMillis = runMillis / (6L * Deployment.HOSTS);
-  }
 
   /** {@code staying} is a host that is never removed. */
   void start(Server<R> staying) {
@@ -55,8 +40,9 @@ final class RollingUpgrade<R> {
   }
 
   private void roll(ShardEvent kind, long host, Runnable next) {
+    // The three rounds take half of the run.
     admin.after(
-        pauseMillis,
+        runMillis / (6L * Deployment.HOSTS),
         kind.toString(),
         () -> {
           world.member(host).deploy(kind == ShardEvent.UPGRADE ? newer : older);

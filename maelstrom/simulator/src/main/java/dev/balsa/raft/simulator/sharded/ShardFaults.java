@@ -117,12 +117,7 @@ public final class ShardFaults {
                 .filter(each -> each.status().role() == RoleType.LEADER)
                 .toList(),
             random);
-    boolean isAsked =
-        server.run(
-            () -> {
-              var unused = node.transferLeadership(0);
-            });
-    return isAsked ? Fault.BY_ITSELF : null;
+    return server.ask(() -> node.transferLeadership(0)) ? Fault.BY_ITSELF : null;
   }
 
   /** As {@link ClockFaults#wrongWallClock}. */

@@ -134,19 +134,13 @@ public final class AimedStories extends Story {
     SimulatedMember<?> follower = anyFollower(leader);
     world.network().setSilent(leader.id(), true);
     repairLater(() -> world.network().setSilent(leader.id(), false));
-    follower.run(
-        () -> {
-          var unused = follower.node().restoreFromLeader();
-        });
+    follower.ask(() -> follower.node().restoreFromLeader());
     takeSnapshots(leader);
   }
 
   private void takeSnapshots(SimulatedMember<?> leader) {
     world.clients().callBesides(leader.id());
-    leader.run(
-        () -> {
-          var unused = leader.node().takeSnapshot();
-        });
+    leader.ask(() -> leader.node().takeSnapshot());
     after(timeouts(1), () -> takeSnapshots(leader));
   }
 

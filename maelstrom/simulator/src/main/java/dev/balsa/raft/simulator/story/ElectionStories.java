@@ -30,10 +30,7 @@ public final class ElectionStories extends Story {
     world.operator().keep(id);
     repairLater(() -> world.operator().release(id));
     // The target of a transfer raises its term without a pre-vote.
-    leader.run(
-        () -> {
-          var unused = leader.node().transferLeadership(id);
-        });
+    leader.ask(() -> leader.node().transferLeadership(id));
     after(timeouts(2), () -> remove(id));
     return true;
   }

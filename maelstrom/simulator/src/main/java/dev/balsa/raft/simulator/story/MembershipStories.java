@@ -22,14 +22,8 @@ public final class MembershipStories extends Story {
   private IdSet old;
 
   private static Runnable anyChange(World<?> world, SeededRandom chance) {
-    return switch (chance.below(6)) {
-      case 0 -> MembershipFaults.growth(world, chance);
-      case 1 -> MembershipFaults.promotion(world, chance);
-      case 2 -> MembershipFaults.demotion(world, chance);
-      case 3 -> MembershipFaults.removal(world, chance);
-      case 4 -> MembershipFaults.replacement(world, chance);
-      default -> MembershipFaults.reshuffle(world, chance);
-    };
+    return MembershipFaults.change(MembershipFaults.draw(chance, MembershipFaults::reshuffle))
+        .begin(world, chance);
   }
 
   /** The leader dies before the change is appended, replicated, committed or applied. */
@@ -38,13 +32,7 @@ public final class MembershipStories extends Story {
       return null;
     }
     long step = chance.logUniform(SHORTEST_STEP, LONGEST_STEP);
-    world.schedule(
-        step,
-        () -> {
-          if (world.isOpen()) {
-            MemberFaults.leaderCrash(world, chance);
-          }
-        });
+    world.scheduleIfOpen(step, () -> MemberFaults.leaderCrash(world, chance));
     return Fault.BY_ITSELF;
   }
 
@@ -61,21 +49,15 @@ public final class MembershipStories extends Story {
   }
 
   /** The leader itself is to go; of two, too. */
-  public static Runnable leaderRemoval(World<?> world, SeededRandom chance) {
-    return MembershipFaults.change(
-        world,
-        chance,
-        plan -> {
-          if (MembershipFaults.mayShrink(world, chance, plan)) {
-            plan.remove(world.leader().id());
-          }
-        });
+  public static void leaderRemoval(World<?> world, SeededRandom chance, MembershipPlan plan) {
+    if (MembershipFaults.mayShrink(world, chance, plan)) {
+      plan.remove(world.leader().id());
+    }
   }
 
   /** A member of another cluster is to be one of this one. */
-  public static Runnable stranger(World<?> world, SeededRandom chance) {
-    return MembershipFaults.change(
-        world, chance, plan -> world.operator().admitStranger(plan::addLearner));
+  public static void stranger(World<?> world, SeededRandom chance, MembershipPlan plan) {
+    world.operator().admitStranger(plan::addLearner);
   }
 
   /** A member is removed, does not hear of it, and campaigns for as long as it runs. */

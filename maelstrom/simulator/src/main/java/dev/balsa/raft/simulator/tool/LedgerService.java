@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 /** The ledger and what its clients should be told: each client's entry is a part of its own. */
 public record LedgerService(Supplier<? extends Ledger> machines)
     implements Service<Ledger, Long, LedgerService.Input, Ledger.Entry> {
-  private static final int READ_ONE_IN = 3;
-  private static final int CLIENTS = 4;
+  static final int READ_ONE_IN = 3;
+  static final int CLIENTS = 4;
 
   /**
    * What is asked for.

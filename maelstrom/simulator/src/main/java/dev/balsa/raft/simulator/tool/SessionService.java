@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
 public class SessionService
     implements Service<
         SessionService.TypedLedger, Applied<Long>, LedgerService.Input, Ledger.Entry> {
-  private static final int CLIENTS = 4;
 
   /** A ledger that takes {@link Ledger#put} commands through a {@link TypedClient}. */
   public interface TypedLedger extends StateMachine<Applied<Long>> {
@@ -50,8 +49,8 @@ public class SessionService
   @Override
   public Call<TypedLedger, Applied<Long>, LedgerService.Input, Ledger.Entry> call(
       Chance chance, long client, long sequence) {
-    if (chance.oneIn(3)) {
-      long owner = chance.between(1, CLIENTS);
+    if (chance.oneIn(LedgerService.READ_ONE_IN)) {
+      long owner = chance.between(1, LedgerService.CLIENTS);
       return Call.read(new LedgerService.Input(owner, 0), ledger -> ledger.entry(owner));
     }
     LedgerService.Input input = new LedgerService.Input(client, sequence);

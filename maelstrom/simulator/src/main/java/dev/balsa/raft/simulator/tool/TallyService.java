@@ -57,21 +57,19 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     }
   }
 
-  private static class InMemory extends TypedStateMachine<Long, Long, byte[]>
+  private class InMemory extends TypedStateMachine<Long, Long, byte[]>
       implements Holder, ApplyHook {
 
-    private final int supportedVersion;
     private Tally tally = Tally.EMPTY;
     private Runnable afterCommand = () -> {};
 
-    InMemory(int supportedVersion) {
+    InMemory() {
       super(Codec.LONG, Codec.LONG, Codec.BYTES);
-      this.supportedVersion = supportedVersion;
     }
 
     @Override
     public int supportedVersion() {
-      return supportedVersion;
+      return version;
     }
 
     @Override
@@ -105,19 +103,16 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     }
   }
 
-  private static class Stored extends StoredMachine<Long> implements Holder {
+  private class Stored extends StoredMachine<Long> implements Holder {
     private static final String ROW = "tally";
 
-    private final int supportedVersion;
-
-    Stored(int supportedVersion) {
+    Stored() {
       super(Codec.LONG);
-      this.supportedVersion = supportedVersion;
     }
 
     @Override
     public int supportedVersion() {
-      return supportedVersion;
+      return version;
     }
 
     @Override
@@ -136,17 +131,9 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     }
   }
 
-  private static final class TimedInMemory extends InMemory implements TimedHolder {
-    TimedInMemory(int supportedVersion) {
-      super(supportedVersion);
-    }
-  }
+  private final class TimedInMemory extends InMemory implements TimedHolder {}
 
-  private static final class TimedStored extends Stored implements TimedHolder {
-    TimedStored(int supportedVersion) {
-      super(supportedVersion);
-    }
-  }
+  private final class TimedStored extends Stored implements TimedHolder {}
 
   @Override
   public Codec<Long> commands() {
@@ -156,9 +143,9 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
   @Override
   public TypedMachine<Long, Long> machine(long shard) {
     if (isDurable) {
-      return isTimed ? new TimedStored(version) : new Stored(version);
+      return isTimed ? new TimedStored() : new Stored();
     }
-    return isTimed ? new TimedInMemory(version) : new InMemory(version);
+    return isTimed ? new TimedInMemory() : new InMemory();
   }
 
   @Override

@@ -8,7 +8,6 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
-import dev.balsa.raft.simulator.sharded.Drill;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +32,7 @@ class DrillsTest {
   @Test
   void theClusterIsWholeAfterEachDrill() {
     List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
-    assertThat(drills).hasSameSizeAs(Drill.values());
+    assertThat(drills).hasSize(11);
     for (int i = 0; i < drills.size(); i++) {
       SeedResult result = run(drills.get(i), i + 1L);
       assertThat(result.marks()).contains("resize");
