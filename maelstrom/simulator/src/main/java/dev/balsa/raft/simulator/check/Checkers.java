@@ -41,11 +41,6 @@ public final class Checkers {
   private final BoundedTerms terms;
   private final BoundedResources resources;
 
-  /** For members that are set so. */
-  public Checkers(NodeOptions options) {
-    this(options, new Verdict(), true);
-  }
-
   /** {@code seesMachines}: whether {@link #onApplied} and {@link #onRestored} are called. */
   public Checkers(NodeOptions options, Verdict verdict, boolean seesMachines) {
     this.verdict = verdict;
@@ -158,13 +153,7 @@ public final class Checkers {
       resources.onPersisted(member, before, now);
     } else if (event instanceof TraceEvent.Applied now) {
       onToldApplied(member, now.index());
-    } else {
-      onRareChange(member, before, event);
-    }
-  }
-
-  private void onRareChange(Observed member, NodeView before, TraceEvent event) {
-    if (event instanceof TraceEvent.RoleChanged now) {
+    } else if (event instanceof TraceEvent.RoleChanged now) {
       onRoleChanged(member, before, now);
     } else if (event instanceof TraceEvent.Configured now) {
       onConfigured(member, before, now.membership());

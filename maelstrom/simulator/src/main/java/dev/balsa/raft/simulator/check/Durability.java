@@ -3,8 +3,6 @@ package dev.balsa.raft.simulator.check;
 
 import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Message;
-import dev.balsa.raft.message.RequestVote;
-import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.Persist;
@@ -36,12 +34,9 @@ public final class Durability {
 
   public void onSend(Observed member, Message message) {
     HardState durable = member.acknowledged().hardState();
-    if (message instanceof RequestVote request && !request.preVote()) {
-      requireVote(member, durable, request.term(), member.id());
-    } else if (message instanceof RequestVoteResponse response
-        && response.granted()
-        && !response.preVote()) {
-      requireVote(member, durable, response.term(), response.to());
+    long candidate = OneVotePerTerm.votedFor(message);
+    if (candidate != 0) {
+      requireVote(member, durable, message.term(), candidate);
     } else if (message instanceof AppendEntriesResponse response && !response.rejected()) {
       // A later leader may have cut the log since; its term is then durable as well.
       boolean isDurable =

@@ -15,42 +15,38 @@ import java.util.List;
  * A member's log and hard state as its writes describe them: a plain model of what a disk holds.
  */
 public final class MemberLog {
-  private HardState hardState = HardState.EMPTY;
+  private HardState hardState;
   private SnapshotMetadata snapshot;
   private long firstIndex;
   private final ArrayList<Entry> entries = new ArrayList<>();
 
   /** The log of a group that starts from {@code snapshot}. */
   public MemberLog(SnapshotMetadata snapshot) {
+    this(snapshot, HardState.EMPTY, snapshot.index() + 1, List.of());
+  }
+
+  private MemberLog(SnapshotMetadata snapshot, HardState state, long first, List<Entry> entries) {
     this.snapshot = snapshot;
-    this.firstIndex = snapshot.index() + 1;
+    this.hardState = state;
+    this.firstIndex = first;
+    this.entries.addAll(entries);
   }
 
   /** What a log engine found, with all of its entries. */
   public static MemberLog of(RecoveredLog recovered, List<Entry> entries) {
-    MemberLog log = new MemberLog(recovered.snapshot());
-    log.hardState = recovered.hardState();
-    log.firstIndex = recovered.firstIndex();
-    log.entries.addAll(entries);
-    return log;
+    return new MemberLog(
+        recovered.snapshot(), recovered.hardState(), recovered.firstIndex(), entries);
   }
 
   /** What a core has started with, given its entries. */
   public static MemberLog of(TraceEvent.Started started, List<Entry> entries) {
-    MemberLog log = new MemberLog(started.snapshot());
-    log.hardState = started.state();
-    log.firstIndex = started.lastIndex() + 1 - entries.size();
-    log.entries.addAll(entries);
-    return log;
+    return new MemberLog(
+        started.snapshot(), started.state(), started.lastIndex() + 1 - entries.size(), entries);
   }
 
   /** The same log, to be changed apart from this one. */
   public MemberLog copy() {
-    MemberLog copy = new MemberLog(snapshot);
-    copy.hardState = hardState;
-    copy.firstIndex = firstIndex;
-    copy.entries.addAll(entries);
-    return copy;
+    return new MemberLog(snapshot, hardState, firstIndex, entries);
   }
 
   /** Takes over what was written. */

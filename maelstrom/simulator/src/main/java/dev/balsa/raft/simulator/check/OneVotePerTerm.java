@@ -27,12 +27,14 @@ public final class OneVotePerTerm {
   }
 
   public void onSend(Observed member, Message message) {
-    if (message instanceof RequestVote request && !request.preVote()) {
-      cast(member, request.term(), member.id());
-    } else if (message instanceof RequestVoteResponse response
-        && response.granted()
-        && !response.preVote()) {
-      cast(member, response.term(), response.to());
+    long candidate = votedFor(message);
+    long term = message.term();
+    Long before =
+        candidate == 0 ? null : votes.putIfAbsent(new EntryId(term, member.key()), candidate);
+    if (before != null && before != candidate) {
+      verdict.violated(
+          Property.ONE_VOTE_PER_TERM,
+          member + " voted for " + before + " and for " + candidate + " in term " + term);
     }
   }
 
@@ -46,12 +48,11 @@ public final class OneVotePerTerm {
     }
   }
 
-  private void cast(Observed member, long term, long candidate) {
-    Long before = votes.putIfAbsent(new EntryId(term, member.key()), candidate);
-    if (before != null && before != candidate) {
-      verdict.violated(
-          Property.ONE_VOTE_PER_TERM,
-          member + " voted for " + before + " and for " + candidate + " in term " + term);
+  /** Whom this message votes for; 0 if it is no vote. A candidate's request is its own vote. */
+  static long votedFor(Message message) {
+    if (message instanceof RequestVoteResponse vote) {
+      return vote.granted() && !vote.preVote() ? vote.to() : 0;
     }
+    return message instanceof RequestVote request && !request.preVote() ? request.from() : 0;
   }
 }

@@ -43,12 +43,8 @@ final class LeaseScenario {
   }
 
   void begin() {
-    after(0, this::prepare);
-    after(0, this::probe);
-  }
-
-  private void after(long nanos, Runnable action) {
-    world.scheduleIfOpen(nanos, action);
+    world.scheduleIfOpen(0, this::prepare);
+    world.scheduleIfOpen(0, this::probe);
   }
 
   private void set(LeaseReads settings) {
@@ -62,8 +58,8 @@ final class LeaseScenario {
       boolean isSlow = member.isLeader() != chance.oneIn(5);
       member.clock().drift(isSlow ? -DRIFT_PER_MILLE : DRIFT_PER_MILLE);
     }
-    after(chance.between(300, 900) * MILLI, this::depose);
-    after(3_000 * MILLI, this::prepare);
+    world.scheduleIfOpen(chance.between(300, 900) * MILLI, this::depose);
+    world.scheduleIfOpen(3_000 * MILLI, this::prepare);
   }
 
   /** Cuts the leader off, perhaps with one follower, and adds one further fault. */
@@ -85,7 +81,7 @@ final class LeaseScenario {
       case 0 -> {
         // A longer lease, of which the others never learn.
         set(settings(50, world.focus()));
-        after(
+        world.scheduleIfOpen(
             200 * MILLI,
             () -> {
               partition.run();
@@ -96,15 +92,15 @@ final class LeaseScenario {
         // A shorter lease, of whose commit the leader never learns.
         cut(others, minority, length);
         set(settings(1, world.focus()));
-        after(10 * MILLI, partition);
+        world.scheduleIfOpen(10 * MILLI, partition);
       }
       case 2 ->
           onHeartbeat(
               leader,
               () -> {
-                after(0, leader::pause);
-                after(2 * MILLI, partition);
-                after(length, leader::resume);
+                world.scheduleIfOpen(0, leader::pause);
+                world.scheduleIfOpen(2 * MILLI, partition);
+                world.scheduleIfOpen(length, leader::resume);
               });
       case 3 ->
           onHeartbeat(
@@ -113,7 +109,7 @@ final class LeaseScenario {
                 // The answers arrive late.
                 leader.delayReceiving(length / 2);
                 world.schedule(2 * MILLI, () -> leader.delayReceiving(0));
-                after(2 * MILLI, partition);
+                world.scheduleIfOpen(2 * MILLI, partition);
               });
       case 4 -> {
         partition.run();
@@ -122,11 +118,11 @@ final class LeaseScenario {
       }
       case 5 -> {
         partition.run();
-        after(chance.between(200, 500) * MILLI, this::transfer);
+        world.scheduleIfOpen(chance.between(200, 500) * MILLI, this::transfer);
       }
       case 6 -> {
         transfer();
-        after(chance.logUniform(100_000, 20 * MILLI), partition);
+        world.scheduleIfOpen(chance.logUniform(100_000, 20 * MILLI), partition);
       }
       case 7 -> {
         // Only the leader's answer to a pre-vote gets through.
@@ -137,7 +133,7 @@ final class LeaseScenario {
             () -> {
               unmute.run();
               cut(others, minority, length);
-              after(MILLI, partition);
+              world.scheduleIfOpen(MILLI, partition);
             });
       }
       default -> partition.run();
@@ -184,7 +180,7 @@ final class LeaseScenario {
             mend.run();
           }
         };
-    after(nanos, once);
+    world.scheduleIfOpen(nanos, once);
     return once;
   }
 
@@ -205,7 +201,7 @@ final class LeaseScenario {
         member.whenResumed(() -> read(member, committed));
       }
     }
-    after(chance.between(1, 80) * MILLI, this::probe);
+    world.scheduleIfOpen(chance.between(1, 80) * MILLI, this::probe);
   }
 
   private void read(SimulatedMember<?> member, long committed) {

@@ -40,12 +40,12 @@ final class MemberRun<R> extends Program {
   private final World<R> world;
   private final Observed observed;
 
-  private RaftNode<R> node;
+  RaftNode<R> node;
 
-  private final ObservedStateMachine<R> machine;
-  private Instance<R> instance;
+  final ObservedStateMachine<R> machine;
+  Instance<R> instance;
   private NodeListener service = NodeListener.NONE;
-  private final NodeView view;
+  final NodeView view;
 
   /** Whom it was told of before it was a member; null for one of the first. */
   private final Members contacts;
@@ -251,23 +251,6 @@ final class MemberRun<R> extends Program {
                 ? mapped.complete(mapper.apply(result))
                 : mapped.completeExceptionally(failure));
     return mapped;
-  }
-
-  RaftNode<R> node() {
-    return node;
-  }
-
-  ObservedStateMachine<R> machine() {
-    return machine;
-  }
-
-  Instance<R> instance() {
-    return instance;
-  }
-
-  /** How its core stands. */
-  NodeView view() {
-    return view;
   }
 
   /** Whether it waits to be admitted to the cluster, and has no address of this member. */

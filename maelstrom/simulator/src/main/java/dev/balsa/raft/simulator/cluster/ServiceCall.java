@@ -93,7 +93,7 @@ record ServiceCall<R>(
         world,
         at,
         toString(),
-        () -> question.request(at.current().instance()),
+        () -> question.request(at.current().instance),
         (output, failure) -> {
           Rejection rejection = Rejection.of(failure);
           if (failure == null || rejection != null) {

@@ -15,8 +15,6 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -64,19 +62,12 @@ final class Shard {
     this.safety = new ShardSafety(world.verdict(), group);
     this.chance = world.chance().fork("shard", group);
     this.idlePeriods = new IdlePeriods(world.chance().fork("idle periods", group), focus);
-    Map<Long, String> addresses = new TreeMap<>();
-    hosts.forEach(host -> addresses.put(host.id(), World.addressOf(host.id())));
+    Members founders = World.membersOf(hosts.stream().mapToLong(SimulatedMember::id));
     boolean isDurable = focus == Focus.DURABLE || (focus != Focus.NONE && chance.oneIn(3));
     for (SimulatedMember<?> host : hosts) {
       replicas.add(
           new ShardReplica(
-              world,
-              host,
-              group,
-              Members.of(addresses),
-              safety,
-              isDurable,
-              replica -> maybeAmbush(replica, 5)));
+              world, host, group, founders, safety, isDurable, replica -> maybeAmbush(replica, 5)));
     }
     this.evicted = replicas.get(0);
     this.clients = new ShardClients(world, safety, group, replicas);

@@ -13,7 +13,6 @@ import dev.balsa.raft.simulator.client.Requests.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** What the clients of one shard asked and were told, to be compared with its log. */
 @NullMarked
@@ -72,10 +71,6 @@ final class ShardHistory {
         });
   }
 
-  private static boolean isDefinite(@Nullable Throwable failure) {
-    return failure instanceof RefusedException || failure instanceof RejectedException;
-  }
-
   /** A linearizable read of the count. */
   void read(ShardReplica at, Supplier<CompletableFuture<Long>> read, Reply<Long> then) {
     Recorder<Long, Long>.Call noted = recorder.call(at.member.id(), now(), READ);
@@ -105,7 +100,7 @@ final class ShardHistory {
         "command " + command + how,
         write,
         (applied, failure) -> {
-          if (isDefinite(failure)) {
+          if (failure instanceof RefusedException || failure instanceof RejectedException) {
             noted.failed(now());
           } else if (applied != null) {
             writes++;

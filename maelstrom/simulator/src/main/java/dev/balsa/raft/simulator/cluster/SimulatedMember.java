@@ -85,11 +85,11 @@ public final class SimulatedMember<R> extends Machine {
   }
 
   public RaftNode<R> node() {
-    return current.node();
+    return current.node;
   }
 
   public ObservedStateMachine<R> machine() {
-    return current.machine();
+    return current.machine;
   }
 
   @Override
@@ -103,12 +103,12 @@ public final class SimulatedMember<R> extends Machine {
   }
 
   public boolean isLeader() {
-    return isUp() && current.view().isLeader();
+    return isUp() && current.view.isLeader();
   }
 
   /** How its core stands. */
   public NodeView view() {
-    return current.view();
+    return current.view;
   }
 
   @Override
@@ -118,7 +118,7 @@ public final class SimulatedMember<R> extends Machine {
   }
 
   public Status status() {
-    return current.node().status();
+    return current.node.status();
   }
 
   // ---------------------------------------------------------------- start and stop

@@ -519,11 +519,6 @@ public final class SimulatedDisk {
     files.observe(this::before);
   }
 
-  /** What a power cut now would leave, for later. */
-  public SimulatedFileSystem backup() {
-    return volume.image();
-  }
-
   /** Whether it may get another content, as far as the cluster is concerned. */
   public boolean mayBeReplaced() {
     return !isDoubtful() && owner.canBeSpared();
@@ -592,7 +587,7 @@ public final class SimulatedDisk {
    * nothing. Not to be asked of a doubtful disk.
    */
   public MemberLog image() {
-    WalConfig config = config(backup()).withRepair(owner.repairs());
+    WalConfig config = config(volume.image()).withRepair(owner.repairs());
     try {
       if (!Wal.isFormatted(config)) {
         return null;

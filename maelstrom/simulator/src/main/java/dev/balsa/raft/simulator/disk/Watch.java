@@ -186,15 +186,11 @@ public final class Watch {
 
   /** The host's loop has turned, and {@link NodeView#takeChanged} was true. */
   public void onTurn() {
-    if (isChecked()) {
-      Objects.requireNonNull(checkers).onTurn(observed, view);
-    }
+    check(each -> each.onTurn(observed, view));
   }
 
   public void onSend(Message message) {
-    if (isChecked()) {
-      Objects.requireNonNull(checkers).onSend(observed, message);
-    }
+    check(each -> each.onSend(observed, message));
   }
 
   /** Returns false if the core has not started; it will then find this write in its log. */

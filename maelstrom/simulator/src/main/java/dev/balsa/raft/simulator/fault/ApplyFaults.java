@@ -15,7 +15,6 @@ import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -118,7 +117,7 @@ public final class ApplyFaults {
     }
     for (Machine host : Victims.<Machine>shuffled(world, chance)) {
       RaftNode<?> halted =
-          nodeOn(host)
+          host.node(node.group())
               .filter(
                   each -> each.haltedEntry().filter(at -> at.index() == command.index).isPresent())
               .orElse(null);
@@ -167,7 +166,7 @@ public final class ApplyFaults {
   }
 
   private boolean isSameRun() {
-    return nodeOn(member).isPresent() && member.hosted().byGroup.containsValue(machine);
+    return member.node(node.group()).isPresent() && member.hosted().byGroup.containsValue(machine);
   }
 
   private void askToReplace(Command command) {
@@ -180,15 +179,13 @@ public final class ApplyFaults {
 
   private void awaitReplacement(CompletableFuture<?> call) {
     boolean hasEnded = call.isDone() || !isSameRun();
-    if (hasEnded && member.isUp() && nodeOn(member).filter(RaftNode::isRestoring).isEmpty()) {
+    if (hasEnded
+        && member.isUp()
+        && member.node(node.group()).filter(RaftNode::isRestoring).isEmpty()) {
       member.hosted().isReplacing = false;
       restartIfFailed(member);
     } else {
       world.schedule(world.timeouts(1), () -> awaitReplacement(call));
     }
-  }
-
-  private Optional<RaftNode<?>> nodeOn(Machine host) {
-    return host.nodes().stream().filter(each -> each.group() == node.group()).findAny();
   }
 }

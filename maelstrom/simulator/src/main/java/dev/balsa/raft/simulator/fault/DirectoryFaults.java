@@ -44,7 +44,7 @@ public final class DirectoryFaults {
     if (!member.isUp() || member.disk().isDoubtful() || isQuorumAlone(world, member)) {
       return null;
     }
-    SimulatedFileSystem backup = member.disk().backup();
+    SimulatedFileSystem backup = member.disk().volume().image();
     int boot = member.boot();
     return () -> {
       if (world.isOpen() && member.boot() > boot && mayReplace(world, member)) {

@@ -158,7 +158,7 @@ public final class RepairFaults {
         || member.view().membership().voters().size() < 2) {
       return null;
     }
-    SimulatedFileSystem backup = member.disk().backup();
+    SimulatedFileSystem backup = member.disk().volume().image();
     // So that the copy is of the same run, of an earlier run, or of an earlier incarnation.
     switch (chance.below(3)) {
       case 0 -> member.crash(CrashMode.KEEP_ALL);

@@ -85,11 +85,6 @@ public abstract class Cluster<M extends Machine> {
             id -> member(id).transport());
   }
 
-  /** Options with repair and the preset as these features have them. */
-  public static NodeOptions.Builder optionsFor(Set<Feature> features) {
-    return with(features, NodeOptions.builder());
-  }
-
   /** Adds repair, automatic skips and the preset, if they are among the features. */
   public static NodeOptions.Builder with(Set<Feature> features, NodeOptions.Builder options) {
     options.repair(features.contains(Feature.REPAIR));

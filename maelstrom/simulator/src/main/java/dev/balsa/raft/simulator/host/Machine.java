@@ -27,6 +27,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
@@ -204,6 +205,11 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
           .forEach(group -> host().find(group).ifPresent(nodes::add));
     }
     return nodes;
+  }
+
+  /** Empty unless the group runs here. */
+  public final Optional<RaftNode<?>> node(long group) {
+    return nodes().stream().filter(node -> node.group() == group).findAny();
   }
 
   final boolean leadsAnyGroup() {

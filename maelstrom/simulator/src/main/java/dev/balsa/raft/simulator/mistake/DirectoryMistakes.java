@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class DirectoryMistakes {
   private final Fleet fleet;
-  private final Recovery recovery;
+
   private final Turbulence turbulence;
   private final SeededRandom chance;
 
@@ -28,7 +28,7 @@ public final class DirectoryMistakes {
 
   private DirectoryMistakes(Fleet fleet, SeededRandom chance) {
     this.fleet = fleet;
-    this.recovery = fleet.recovery;
+
     this.turbulence = new Turbulence(fleet, chance.fork("turbulence"));
     this.chance = chance;
   }
@@ -88,7 +88,7 @@ public final class DirectoryMistakes {
     }
     empty(emptied, Volume.CLUSTER);
     turbulence.last();
-    recovery.requireAccidentStops(allBut(emptied));
+    fleet.recovery.requireAccidentStops(allBut(emptied));
     returnDisks();
   }
 
@@ -114,7 +114,7 @@ public final class DirectoryMistakes {
     fleet.members().forEach(machine -> machine.crash(CrashMode.KEEP_ALL));
     empty(List.of(emptied), Volume.CLUSTER);
     if (fleet.options().repair()) {
-      recovery.requireServed("after one member was emptied");
+      fleet.recovery.requireServed("after one member was emptied");
     } else {
       turbulence.last();
     }
@@ -131,7 +131,7 @@ public final class DirectoryMistakes {
     turbulence.last();
     mend.run();
     if (!chance.oneIn(4)) {
-      recovery.requireAccidentStops(allBut(emptied));
+      fleet.recovery.requireAccidentStops(allBut(emptied));
     }
     returnDisks();
   }
@@ -156,7 +156,7 @@ public final class DirectoryMistakes {
       fleet.spareOf(home).mount(fleet.copyOf(home.volume()));
     }
     turbulence.last();
-    recovery.requireServed("while copies run beside their originals");
+    fleet.recovery.requireServed("while copies run beside their originals");
     for (Site home : copied) {
       fleet.spareOf(home).mount(null);
       fleet.spareOf(home).groups.clear();
@@ -180,7 +180,7 @@ public final class DirectoryMistakes {
       backups.put(machine, fleet.copyOf(machine.volume()));
       machine.crash(CrashMode.KEEP_ALL);
     }
-    recovery.requireServed("after a restart");
+    fleet.recovery.requireServed("after a restart");
     backups.forEach(this::replace);
     turbulence.last();
     returnDisks();
@@ -197,7 +197,7 @@ public final class DirectoryMistakes {
   }
 
   public void foundShardTwice() {
-    new ShardMistake(fleet, recovery, turbulence, ++fleet.lastGroup).make(chance);
+    new ShardMistake(fleet, turbulence, ++fleet.lastGroup).make(chance);
   }
 
   /** Two or more members get each other's volumes. */

@@ -30,7 +30,7 @@ public final class Fleet extends Cluster<Site> {
   final CopyChecker copies = new CopyChecker(this);
   final WriteChecker writes = new WriteChecker(this);
   final JournalClients clients = new JournalClients(this);
-  final Recovery recovery = new Recovery(this, clients);
+  final Recovery recovery = new Recovery(this);
 
   /** All that ever existed: the operator deletes none. */
   final List<TrackedVolume> volumes = new ArrayList<>();
@@ -64,7 +64,7 @@ public final class Fleet extends Cluster<Site> {
   }
 
   private static NodeOptions drawOptions(SeededRandom chance, Set<Feature> features) {
-    return optionsFor(features)
+    return with(features, NodeOptions.builder())
         .tick(Duration.ofNanos(Settings.TICK_NANOS))
         .electionTicks(20)
         .heartbeatTicks(6)

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** What the cluster must do by itself once the network is healed and no host is killed any more. */
 @NullMarked
-record Recovery(Fleet fleet, JournalClients clients) {
+record Recovery(Fleet fleet) {
   /** In election timeouts. It allows for a full disk, a proof, a restart and a replacement. */
   private static final int LIMIT = 100;
 
@@ -58,14 +58,14 @@ record Recovery(Fleet fleet, JournalClients clients) {
       if (replica != null && !replica.equals(asked)) {
         asked = replica;
         isServed = false;
-        clients.write(replica, wrote -> onWritten(replica, wrote));
+        fleet.clients.write(replica, wrote -> onWritten(replica, wrote));
       }
       return replica != null && isServed && isWhole(replica);
     }
 
     private void onWritten(Replica replica, boolean wrote) {
       if (wrote) {
-        replica.run.site.later(0, () -> clients.read(replica, this::onEnd));
+        replica.run.site.later(0, () -> fleet.clients.read(replica, this::onEnd));
       } else {
         onEnd(false);
       }
@@ -106,8 +106,8 @@ record Recovery(Fleet fleet, JournalClients clients) {
                       replica + " still serves a second founding beside the first:" + picture());
                 }
               };
-          clients.write(replica, requireRefusal);
-          clients.read(replica, requireRefusal);
+          fleet.clients.write(replica, requireRefusal);
+          fleet.clients.read(replica, requireRefusal);
         }
       }
     }

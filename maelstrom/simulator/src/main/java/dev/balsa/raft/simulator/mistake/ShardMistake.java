@@ -24,15 +24,15 @@ final class ShardMistake {
   private static final int LIMIT_TIMEOUTS = 50;
 
   private final Fleet fleet;
-  private final Recovery recovery;
+
   private final Turbulence turbulence;
   private final long group;
   private final List<Site> founders;
   private final List<Site> latecomers;
 
-  ShardMistake(Fleet fleet, Recovery recovery, Turbulence turbulence, long group) {
+  ShardMistake(Fleet fleet, Turbulence turbulence, long group) {
     this.fleet = fleet;
-    this.recovery = recovery;
+
     this.turbulence = turbulence;
     this.group = group;
     this.founders = fleet.members().subList(0, fleet.minority() + 1);
@@ -42,7 +42,7 @@ final class ShardMistake {
   void make(SeededRandom chance) {
     Members real = Fleet.membersOf(founders);
     founders.forEach(machine -> place(machine, new Site.Placement(real, false), false));
-    recovery.requireServed("in a new shard");
+    fleet.recovery.requireServed("in a new shard");
     // The second list of founders may include one of the first.
     int first = founders.size() - chance.below(2);
     Members mistaken = Fleet.membersOf(fleet.members().subList(first, fleet.members().size()));
@@ -56,13 +56,13 @@ final class ShardMistake {
     List<Site> wrong = latecomers.stream().filter(machine -> !hasJoined(machine)).toList();
     wrong.forEach(this::delete);
     wrong.forEach(machine -> place(machine, new Site.Placement(real, true), true));
-    recovery.requireServed("after the second founding was deleted");
+    fleet.recovery.requireServed("after the second founding was deleted");
     fleet.members().forEach(this::delete);
   }
 
   private void require(BooleanSupplier condition, String otherwise) {
     if (!fleet.await(fleet.timeouts(LIMIT_TIMEOUTS), condition)) {
-      fleet.violated(Property.LIVENESS, otherwise + ":" + recovery.picture());
+      fleet.violated(Property.LIVENESS, otherwise + ":" + fleet.recovery.picture());
     }
   }
 

@@ -49,12 +49,8 @@ public final class Ending<R> {
     this.nemesis = nemesis;
   }
 
-  private Verdict verdict() {
-    return world.verdict();
-  }
-
   public void check() {
-    if (verdict().violation() != null) {
+    if (world.verdict().violation() != null) {
       return;
     }
     if (!world.mustRecover()) {
@@ -99,21 +95,23 @@ public final class Ending<R> {
         world.violated(Property.LIVENESS, "no member reports what is missing. " + picture());
       }
     }
-    return verdict().violation() == null;
+    return world.verdict().violation() == null;
   }
 
   /** Waits for the scrub to find what no start or read has, and for all repairs to end. */
   private boolean endsRepaired() {
     RepairOutcome outcome = new RepairOutcome(world);
     String unfinished = outcome.unfinished();
-    for (int i = 0; i < REPAIR_LOOKS && unfinished != null && verdict().violation() == null; i++) {
+    for (int i = 0;
+        i < REPAIR_LOOKS && unfinished != null && world.verdict().violation() == null;
+        i++) {
       await(REPAIR_LOOK_NANOS, () -> false);
       unfinished = outcome.unfinished();
     }
     if (unfinished != null) {
       world.violated(Property.CONVERGENCE, unfinished + picture());
     }
-    return verdict().violation() == null;
+    return world.verdict().violation() == null;
   }
 
   /** Whether everybody serves again, and comes to hold the same. */
@@ -152,7 +150,7 @@ public final class Ending<R> {
     if (!await(world.timeouts(CONVERGENCE_TIMEOUTS), this::areCheckpointsReleased)) {
       world.violated(Property.BOUNDED_RESOURCES, "a checkpoint is never released. " + picture());
     }
-    return verdict().violation() == null;
+    return world.verdict().violation() == null;
   }
 
   /** Whether each of these serves a write and a read soon, and after few elections. */
@@ -174,12 +172,13 @@ public final class Ending<R> {
       world.violated(
           Property.BOUNDED_TERMS, who + " used up " + elections + " terms before it served");
     }
-    return verdict().violation() == null;
+    return world.verdict().violation() == null;
   }
 
   /** Lets time pass until this holds; false if it does not in time, or something else is wrong. */
   private boolean await(long nanos, BooleanSupplier condition) {
-    return world.await(nanos, Settings.TICK_NANOS, condition) && verdict().violation() == null;
+    return world.await(nanos, Settings.TICK_NANOS, condition)
+        && world.verdict().violation() == null;
   }
 
   /** Writes, then reads, at one member, again and again until both succeeded. */
@@ -198,15 +197,15 @@ public final class Ending<R> {
 
     void write() {
       if (wrote) {
-        world.clients().read(member.id(), succeeded -> onEnded(succeeded, true));
+        world.clients().read(member.id(), this::onEnded);
       } else {
-        world.clients().write(member.id(), succeeded -> onEnded(succeeded, false));
+        world.clients().write(member.id(), this::onEnded);
       }
     }
 
-    private void onEnded(boolean succeeded, boolean isRead) {
+    private void onEnded(boolean succeeded) {
+      done |= succeeded && wrote;
       wrote |= succeeded;
-      done |= succeeded && isRead;
       if (!done) {
         world.schedule(RETRY_NANOS, this::write);
       }

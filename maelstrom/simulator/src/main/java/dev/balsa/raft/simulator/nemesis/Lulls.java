@@ -30,16 +30,11 @@ public final class Lulls {
 
   /** What is left of these strikes. */
   public Stream<Strike> spare(Stream<Strike> strikes) {
-    return strikes.filter(this::allows).map(this::shortened);
+    return strikes.filter(strike -> !isInLull(strike.atNanos())).map(this::shortened);
   }
 
-  private boolean allows(Strike strike) {
-    for (long begin : begins) {
-      if (strike.atNanos() >= begin && strike.atNanos() < begin + LENGTH) {
-        return false;
-      }
-    }
-    return true;
+  private boolean isInLull(long nanos) {
+    return begins.stream().anyMatch(begin -> nanos >= begin && nanos < begin + LENGTH);
   }
 
   /** The strike, over when the next lull begins. */

@@ -77,10 +77,10 @@ record Convergence(Deployment<?> world, List<Long> created, int version) {
     return shard.replicas().stream()
         .map(
             host ->
-                world.member(host).nodes().stream()
-                    .filter(node -> node.group() == shard.id())
+                world
+                    .member(host)
+                    .node(shard.id())
                     .map(node -> node.status().membership())
-                    .findFirst()
                     .orElse(Membership.NONE))
         .toList();
   }

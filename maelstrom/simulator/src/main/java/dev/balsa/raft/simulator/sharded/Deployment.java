@@ -5,7 +5,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeOptions;
-import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -98,7 +97,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   }
 
   private static NodeOptions drawOptions(SeededRandom settings, Set<Feature> features) {
-    return optionsFor(features)
+    return with(features, NodeOptions.builder())
         .tick(Duration.ofMillis(20))
         .electionTicks(10)
         .heartbeatTicks(3)
@@ -244,17 +243,8 @@ public final class Deployment<R> extends Cluster<Server<R>> {
 
   void noteReplicas() {
     for (Server<R> server : allMachines()) {
-      if (server.program() != null) {
-        RaftHost host = server.program().host();
-        for (long group : new TreeSet<>(host.runningGroups())) {
-          host.find(group)
-              .ifPresent(
-                  node ->
-                      note(
-                          "status",
-                          server.id(),
-                          node.state() + " " + node.status() + " " + node.repairs()));
-        }
+      for (RaftNode<?> node : server.nodes()) {
+        note("status", server.id(), node.state() + " " + node.status() + " " + node.repairs());
       }
     }
   }

@@ -148,9 +148,7 @@ record Remedies(Deployment<?> world, DrillOperator operator, Backups backups) {
   private long anyRunningReplica(long group) {
     return operator.anyHosts(Deployment.HOSTS).stream()
         .filter(
-            host ->
-                host.nodes().stream()
-                    .anyMatch(node -> node.group() == group && node.status().last().index() > 0))
+            host -> host.node(group).filter(node -> node.status().last().index() > 0).isPresent())
         .mapToLong(Server::id)
         .findFirst()
         .orElse(0);

@@ -85,7 +85,9 @@ final class Server<R> extends Machine {
       // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
       world.marks().on(Excuse.RESTORED_HOST_RESTARTED);
       lastFailure = what + ": " + failure.getMessage();
-    } else if (!disk().hasFailed() && !disk().isToldBy(failure) && !asksForRepair(failure)) {
+    } else if (!disk().hasFailed()
+        && !disk().isToldBy(failure)
+        && !(SimulatedDisk.asksForRepair(failure) && mayGiveUpLog())) {
       world.violated(
           Property.NO_FAILURE,
           "host %s (version %s) %s: %s".formatted(id(), release.version(), what, text));
@@ -99,11 +101,6 @@ final class Server<R> extends Machine {
       return true;
     }
     return disk().isDoubtful();
-  }
-
-  /** An intact volume has no reason to. */
-  private boolean asksForRepair(Throwable failure) {
-    return SimulatedDisk.asksForRepair(failure) && mayGiveUpLog();
   }
 
   /**

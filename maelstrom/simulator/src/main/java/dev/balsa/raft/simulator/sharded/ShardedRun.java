@@ -32,9 +32,6 @@ public final class ShardedRun<R> implements AutoCloseable {
   private final Deployment<R> world;
   private final Release<?, R, ?> first;
   private final Release<?, R, ?> last;
-  private final AdminClient admin;
-  private final PlacementWorkload operator;
-  private final ShardCallers<R> clients;
 
   /** There is no upgrade if both releases have the same version. */
   public ShardedRun(
@@ -46,9 +43,6 @@ public final class ShardedRun<R> implements AutoCloseable {
     this.world = new Deployment<>(random, features, first, last, specification);
     this.first = first;
     this.last = last;
-    this.admin = world.admin;
-    this.operator = world.operator;
-    this.clients = world.clients;
   }
 
   public Cluster<?> cluster() {
@@ -57,7 +51,7 @@ public final class ShardedRun<R> implements AutoCloseable {
 
   /** Results are checked as they come, so this has only the count of those that were not. */
   public Judgement judgement() {
-    return new Judgement(null, null, false, clients.uncheckedRejections);
+    return new Judgement(null, null, false, world.clients.uncheckedRejections);
   }
 
   /** How often each {@link ShardEvent} that the run could have has happened. */
@@ -90,9 +84,9 @@ public final class ShardedRun<R> implements AutoCloseable {
     }
     world.note("options", 0, world.options().toString());
     world.allMachines().subList(0, Deployment.REPLICAS).forEach(Server::start);
-    operator.setUp(count);
+    world.operator.setUp(count);
     if (first.version() > 1) {
-      admin.insist(
+      world.admin.insist(
           ShardEvent.RAISE,
           first.version(),
           shards -> shards.raiseVersion(first.version()),
@@ -107,12 +101,12 @@ public final class ShardedRun<R> implements AutoCloseable {
    */
   public void begin(long millis, Fault turbulence) {
     world.turbulence = turbulence;
-    clients.start(ShardCallers.CLIENTS);
-    operator.start(millis);
+    world.clients.start(ShardCallers.CLIENTS);
+    world.operator.start(millis);
     world.resizes.schedule();
     if (upgrades()) {
-      new RollingUpgrade<>(world, admin, first, last, millis)
-          .start(world.member(operator.leaving % Deployment.REPLICAS + 1));
+      new RollingUpgrade<>(world, world.admin, first, last, millis)
+          .start(world.member(world.operator.leaving % Deployment.REPLICAS + 1));
     }
   }
 
@@ -121,10 +115,10 @@ public final class ShardedRun<R> implements AutoCloseable {
     if (world.isDrill) {
       return;
     }
-    operator.stop();
+    world.operator.stop();
     world.passMillis(LAST_CALLS_MILLIS);
-    clients.stop();
-    Convergence convergence = new Convergence(world, operator.live, last.version());
+    world.clients.stop();
+    Convergence convergence = new Convergence(world, world.operator.live, last.version());
     await(Property.LIVENESS, this::unfinishedCalls);
     await(Property.CONVERGENCE, convergence::problems);
     // The clock stays wrong. With all voters reachable, it must not matter.
@@ -133,27 +127,30 @@ public final class ShardedRun<R> implements AutoCloseable {
     // Without commands, only the leader's timer can fire a deadline.
     world.passMillis(IDLE_MILLIS);
     convergence.checkDeadlines(world.trueMillis() - world.toleranceMillis());
-    clients.served.clear();
+    world.clients.served.clear();
     await(Property.LIVENESS, this::probeShards);
   }
 
   private List<String> unfinishedCalls() {
-    List<String> calls = new ArrayList<>(admin.unfinished);
-    if (!clients.isIdle()) {
+    List<String> calls = new ArrayList<>(world.admin.unfinished);
+    if (!world.clients.isIdle()) {
       calls.add("client calls");
     }
     return calls.isEmpty()
         ? calls
-        : List.of("unfinished: " + calls, "last failure: " + admin.lastFailure);
+        : List.of("unfinished: " + calls, "last failure: " + world.admin.lastFailure);
   }
 
   private List<String> probeShards() {
     List<Long> silent =
-        operator.live.stream().filter(shard -> !clients.served.contains(shard)).toList();
-    silent.forEach(shard -> clients.call(shard, () -> {}));
+        world.operator.live.stream()
+            .filter(shard -> !world.clients.served.contains(shard))
+            .toList();
+    silent.forEach(shard -> world.clients.call(shard, () -> {}));
     return silent.isEmpty()
         ? List.of()
-        : List.of("shards " + silent + " do not serve", "last failure: " + clients.lastFailure);
+        : List.of(
+            "shards " + silent + " do not serve", "last failure: " + world.clients.lastFailure);
   }
 
   private void await(Property property, Supplier<List<String>> check) {

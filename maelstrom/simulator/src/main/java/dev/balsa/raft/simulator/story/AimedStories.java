@@ -55,7 +55,7 @@ public final class AimedStories extends Story {
       Frame copy = forwarded;
       world.network().filter(null);
       after(chance.between(1, MILLI), () -> restart(world.member(message.from()), copy));
-      after(timeouts(5), this::arm);
+      after(world.timeouts(5), this::arm);
       return false;
     }
     return true;
@@ -74,7 +74,7 @@ public final class AimedStories extends Story {
     SimulatedMember<?> follower = anyFollower(leader);
     repairLater(NetworkFaults.isolate(world, follower));
     for (int i = 0; i < 16; i++) {
-      after(chance.between(0, timeouts(3)), () -> follower.run(() -> read(follower)));
+      after(chance.between(0, world.timeouts(3)), () -> follower.run(() -> read(follower)));
     }
   }
 
@@ -105,7 +105,7 @@ public final class AimedStories extends Story {
       carryOut(plan);
     }
     // The group sleeps by then.
-    after(timeouts(6), () -> cutOff(leader, learner));
+    after(world.timeouts(6), () -> cutOff(leader, learner));
     return true;
   }
 
@@ -115,7 +115,7 @@ public final class AimedStories extends Story {
     Runnable unmute = NetworkFaults.mute(world, learner);
     repairLater(unmute);
     write(leader);
-    after(timeouts(4), () -> reconnect(leader, learner, unmute));
+    after(world.timeouts(4), () -> reconnect(leader, learner, unmute));
   }
 
   private void reconnect(SimulatedMember<?> leader, SimulatedMember<?> learner, Runnable unmute) {
@@ -126,7 +126,7 @@ public final class AimedStories extends Story {
         2,
         () -> learner.view().commit() >= goal,
         "learner m" + learner.id() + " is back, and has not caught up",
-        () -> after(timeouts(6), () -> cutOff(leader, learner)));
+        () -> after(world.timeouts(6), () -> cutOff(leader, learner)));
   }
 
   /** The leader takes a newer snapshot while a follower's fetch of the older one stalls. */
@@ -141,7 +141,7 @@ public final class AimedStories extends Story {
   private void takeSnapshots(SimulatedMember<?> leader) {
     world.clients().callBesides(leader.id());
     leader.ask(() -> leader.node().takeSnapshot());
-    after(timeouts(1), () -> takeSnapshots(leader));
+    after(world.timeouts(1), () -> takeSnapshots(leader));
   }
 
   /**

@@ -31,7 +31,7 @@ public final class ElectionStories extends Story {
     repairLater(() -> world.operator().release(id));
     // The target of a transfer raises its term without a pre-vote.
     leader.ask(() -> leader.node().transferLeadership(id));
-    after(timeouts(2), () -> remove(id));
+    after(world.timeouts(2), () -> remove(id));
     return true;
   }
 

@@ -40,7 +40,7 @@ public final class MemberStories extends Story {
   public boolean pausedMajority() {
     Runnable resume = MemberFaults.majorityPause(world, chance);
     repairLater(resume);
-    after(timeouts(5), () -> goOn(resume));
+    after(world.timeouts(5), () -> goOn(resume));
     return true;
   }
 
@@ -89,7 +89,7 @@ public final class MemberStories extends Story {
     }
     leader.run(() -> leader.node().transferLeadership(target.id()));
     long term = leader.view().term();
-    after(timeouts(1) + 2 * Settings.TICK_NANOS, () -> write(world, leader.id(), term));
+    after(world.timeouts(1) + 2 * Settings.TICK_NANOS, () -> write(world, leader.id(), term));
   }
 
   /** As long as leadership is being handed over, the leader takes no proposals. */
@@ -115,7 +115,7 @@ public final class MemberStories extends Story {
     Runnable free = DiskFaults.majorityFull(world, chance);
     repairLater(free);
     after(
-        timeouts(1 + chance.below(SOMEDAY)),
+        world.timeouts(1 + chance.below(SOMEDAY)),
         () -> {
           free.run();
           requireProgress(10);

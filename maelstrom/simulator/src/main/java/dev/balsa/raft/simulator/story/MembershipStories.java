@@ -78,7 +78,7 @@ public final class MembershipStories extends Story {
     }
     world.operator().keep(id);
     repairLater(() -> world.operator().release(id));
-    after(timeouts(SOMEDAY), () -> comeBack(reconnect));
+    after(world.timeouts(SOMEDAY), () -> comeBack(reconnect));
     return true;
   }
 

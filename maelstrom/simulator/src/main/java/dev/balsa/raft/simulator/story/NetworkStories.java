@@ -38,7 +38,8 @@ public final class NetworkStories extends Story {
     requireSuccessor(
         lost,
         2 * LONGEST,
-        next -> after(chance.between(0, timeouts(20)), () -> comeBack(lost, next, reconnect)));
+        next ->
+            after(chance.between(0, world.timeouts(20)), () -> comeBack(lost, next, reconnect)));
   }
 
   private void comeBack(SimulatedMember<?> lost, SimulatedMember<?> next, Runnable reconnect) {
@@ -133,10 +134,10 @@ public final class NetworkStories extends Story {
     Runnable connectOthers = NetworkFaults.allow(world, (one, other) -> one == hub || other == hub);
     repairLater(connectOthers);
     after(
-        timeouts(4),
+        world.timeouts(4),
         () -> {
           reconnect.run();
-          after(timeouts(10), () -> connectTwo(hub, connectOthers));
+          after(world.timeouts(10), () -> connectTwo(hub, connectOthers));
         });
   }
 
@@ -194,7 +195,7 @@ public final class NetworkStories extends Story {
   private void requireQuickCommits(SimulatedMember<?> leader) {
     long appended = leader.view().lastIndex();
     after(
-        timeouts(1),
+        world.timeouts(1),
         () -> {
           require(
               !leader.isLeader() || leader.view().commit() >= appended,

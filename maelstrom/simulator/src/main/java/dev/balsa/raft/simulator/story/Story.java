@@ -102,11 +102,6 @@ public abstract class Story {
     world.clients().write(member.id(), succeeded -> {});
   }
 
-  /** So many election timeouts. Each member draws its own, from that to twice as long. */
-  final long timeouts(int count) {
-    return world.timeouts(count);
-  }
-
   /** The leader, if everybody else follows it; null otherwise. */
   final SimulatedMember<?> settledLeader() {
     SimulatedMember<?> leader = world.leader();
@@ -171,7 +166,7 @@ public abstract class Story {
    * fails so gives them as long more as the longest timeout takes (paper, section 5.2).
    */
   final void requireWithin(int timeouts, BooleanSupplier holds, String problem, Runnable then) {
-    await(world.scheduler().now(), latestTerm(), timeouts, holds, problem, then);
+    await(world.scheduler().now(), highest(NodeView::term), timeouts, holds, problem, then);
   }
 
   private void await(
@@ -180,16 +175,12 @@ public abstract class Story {
       then.run();
       return;
     }
-    long failed = Math.min(SOMEDAY, Math.max(0, latestTerm() - term - 1));
+    long failed = Math.min(SOMEDAY, Math.max(0, highest(NodeView::term) - term - 1));
     int allowed = Math.max(timeouts, Math.min(SOMEDAY, timeouts + 2 * (int) failed));
     require(
-        world.scheduler().now() - since <= timeouts(allowed) + SLACK,
+        world.scheduler().now() - since <= world.timeouts(allowed) + SLACK,
         problem + " after " + allowed + " election timeouts");
     after(Settings.TICK_NANOS, () -> await(since, term, timeouts, holds, problem, then));
-  }
-
-  private long latestTerm() {
-    return highest(NodeView::term);
   }
 
   private long highest(ToLongFunction<NodeView> what) {
@@ -216,16 +207,12 @@ public abstract class Story {
 
   /** As long as the story lasts something is committed in each time of so many timeouts. */
   final void requireProgress(int timeouts) {
-    long committed = committed();
+    long committed = highest(NodeView::commit);
     requireWithin(
         timeouts,
-        () -> committed() > committed || hasNothingToDo(),
+        () -> highest(NodeView::commit) > committed || hasNothingToDo(),
         "nothing is committed after " + committed,
         () -> after(Settings.TICK_NANOS, () -> requireProgress(timeouts)));
-  }
-
-  private long committed() {
-    return highest(NodeView::commit);
   }
 
   /** Whether somebody leads, and all that was proposed is committed. */

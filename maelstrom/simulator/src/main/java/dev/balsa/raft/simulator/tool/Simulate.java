@@ -226,19 +226,18 @@ public final class Simulate implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw misuse(e.getMessage());
     }
-    if (subject != null && profiles.stream().allMatch(each -> each.faults().playsOperator())) {
-      throw misuse("the operator profiles run a state machine of their own; omit --state-machine");
-    }
-    if (preset && subject == null) {
-      throw misuse("--preset needs --state-machine; the profile mixed draws it by itself");
-    }
     boolean isSharded = subject != null && subject.isSharded();
-    if (isSharded
-        && profiles.stream()
-            .anyMatch(each -> each.faults().playsOperator() || !each.faults().focus().isEmpty())) {
-      throw misuse(
-          "a ShardedService cannot run the operator and focused profiles; use shards or mixed");
-    }
+    List<Faults> faults = profiles.stream().map(Profile::faults).toList();
+    require(
+        subject == null || !faults.stream().allMatch(Faults::playsOperator),
+        "the operator profiles run a state machine of their own; omit --state-machine");
+    require(
+        !preset || subject != null,
+        "--preset needs --state-machine; the profile mixed draws it by itself");
+    require(
+        !isSharded
+            || faults.stream().allMatch(each -> !each.playsOperator() && each.focus().isEmpty()),
+        "a ShardedService cannot run the operator and focused profiles; use shards or mixed");
     require(duration == null || duration >= 1, "--duration is at least 1");
     require(which.seeds == null || which.seeds >= 1, "--seeds is at least 1");
     require(jobs >= 1 && jobs <= MAX_JOBS, "--jobs is from 1 to " + MAX_JOBS);

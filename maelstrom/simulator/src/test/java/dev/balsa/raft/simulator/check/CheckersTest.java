@@ -31,7 +31,7 @@ class CheckersTest {
       SnapshotMetadata.bootstrap(
           Membership.bootstrap(List.of(Member.of(1, "a"), Member.of(2, "b"), Member.of(3, "c"))));
 
-  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS);
+  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS, new Verdict(), true);
   private final Observed one = started(1);
   private final Observed two = started(2);
 

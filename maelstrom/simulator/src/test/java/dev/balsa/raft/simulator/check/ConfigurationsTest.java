@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class ConfigurationsTest {
   private static final Membership FIRST = voters(1, 2, 3);
 
-  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS);
+  private final Checkers checkers = new Checkers(NodeOptions.DEFAULTS, new Verdict(), true);
   private final Observed[] members = {started(1), started(2), started(3)};
 
   ConfigurationsTest() {

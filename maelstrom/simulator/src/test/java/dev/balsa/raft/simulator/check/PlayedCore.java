@@ -41,7 +41,9 @@ abstract class PlayedCore {
               .maxBytesPerAppend(2 * ENTRY_BYTES)
               .maxUncommittedBytes(2 * ENTRY_BYTES)
               .entryCacheBytes(ENTRY_BYTES)
-              .build());
+              .build(),
+          new Verdict(),
+          true);
   final Observed member = new Observed(1);
   final NodeView view = new NodeView();
 

@@ -13,7 +13,7 @@ class MemberClockTest {
   @Test
   void itBeginsAnywhereAndGoesRight() {
     now = 1_000;
-    assertThat(clock.nanos()).isEqualTo(6_000);
+    assertThat(clock.nanoTime()).isEqualTo(6_000);
     assertThat(clock.worldNanosUntil(6_500)).isEqualTo(500);
     assertThat(clock.worldNanosUntil(1)).isZero();
   }
@@ -22,12 +22,12 @@ class MemberClockTest {
   void itIsFastOrSlowFromNowOn() {
     now = 10_000;
     clock.drift(100);
-    assertThat(clock.nanos()).isEqualTo(15_000);
+    assertThat(clock.nanoTime()).isEqualTo(15_000);
     now = 20_000;
-    assertThat(clock.nanos()).isEqualTo(26_000);
+    assertThat(clock.nanoTime()).isEqualTo(26_000);
     clock.drift(-100);
     now = 30_000;
-    assertThat(clock.nanos()).isEqualTo(35_000);
+    assertThat(clock.nanoTime()).isEqualTo(35_000);
     assertThat(clock.worldNanosUntil(35_900)).isEqualTo(1_000);
     assertThat(changes).isEqualTo(2);
   }
@@ -36,12 +36,12 @@ class MemberClockTest {
   void itStandsStillAndJumpsAheadButNeverGoesBack() {
     clock.freeze();
     now = 50_000;
-    assertThat(clock.nanos()).isEqualTo(5_000);
+    assertThat(clock.nanoTime()).isEqualTo(5_000);
     assertThat(clock.worldNanosUntil(5_001)).isEqualTo(Long.MAX_VALUE);
     clock.step(700);
-    assertThat(clock.nanos()).isEqualTo(5_700);
+    assertThat(clock.nanoTime()).isEqualTo(5_700);
     clock.drift(0);
     now = 51_000;
-    assertThat(clock.nanos()).isEqualTo(6_700);
+    assertThat(clock.nanoTime()).isEqualTo(6_700);
   }
 }
