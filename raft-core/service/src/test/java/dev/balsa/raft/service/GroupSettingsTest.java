@@ -5,6 +5,7 @@ import static dev.balsa.raft.service.Deployment.IDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.message.MemberQuery;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.service.Deployment.Release;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,8 +44,8 @@ class GroupSettingsTest {
     early.forEach(call -> assertThat(group.await(call).value()).isEqualTo("true [7]"));
   }
 
-  @Test
-  void aStrictFoundingTakesNoCommandWhileAFounderThatItHasLostLeavesItsLevelOpen() {
+  /** Member 3 is down since the first commit, and the level is pending. */
+  private static Deployment withoutAFounder() {
     Deployment group = new Deployment();
     IDS.forEach(id -> group.start(id, STRICT));
     while (group.nodes.get(1L).status().hardState().commit() == 0) {
@@ -55,7 +56,33 @@ class GroupSettingsTest {
     group.start(2, STRICT);
     group.run(30_000);
     assertThat(group.nodes.get(group.leader()).status().membership().isLevelPending()).isTrue();
+    return group;
+  }
 
+  @Test
+  void aStrictFoundingServesOnceALostFounderIsRemoved() {
+    Deployment group = withoutAFounder();
+    group.await(
+        group.nodes.get(group.leader()).changeMembership(MembershipChange.none().remove(3)));
+    assertThat(group.propose(group.leader(), "a")).isEqualTo("true [7]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void aStrictFoundingServesWithAFounderOfAnOlderLevel(int level) {
+    Deployment group = new Deployment();
+    group.start(2, STRICT);
+    group.start(3, STRICT);
+    group.level = level;
+    group.start(1, STRICT);
+    // Member 1 only reports the older level, and would not apply it as the leader.
+    assertThat(group.leader()).isNotEqualTo(1);
+    assertThat(group.propose(group.leader(), "a")).isEqualTo(level < 3 ? "false []" : "true [7]");
+  }
+
+  @Test
+  void aStrictFoundingTakesNoCommandWhileAFounderThatItHasLostLeavesItsLevelOpen() {
+    Deployment group = withoutAFounder();
     var early = group.client(group.leader()).propose("a");
     group.run(30_000);
     assertThat(early).isCompletedExceptionally();
