@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
+import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.simulator.check.Configurations;
@@ -52,8 +53,9 @@ record RepairOutcome(World<?> world) {
   }
 
   /**
-   * If each of these voters has lost its state or was told that its state is corrupt, none may
-   * supply it. Only the operator can trust a state again, by restarting its member.
+   * If each of these voters has lost its state, was told that its state is corrupt, or cannot get
+   * past a corrupt entry, none may supply a state. Only the operator can trust a state again, by
+   * restarting its member.
    */
   void maybeWithdrawRestores(LongPredicate isHealed) {
     Membership committed = world.checkers().configurations().committed();
@@ -61,17 +63,36 @@ record RepairOutcome(World<?> world) {
     voters.removeIf(
         each ->
             !committed.isVoter(each.id()) || !isHealed.test(each.id()) || !keepsState(each.id()));
-    if (!voters.stream().allMatch(member -> member.view().awaitsRestore())
-        || voters.stream().allMatch(RepairOutcome::hasSnapshot)) {
+    List<SimulatedMember<?>> restoring =
+        voters.stream().filter(member -> member.view().awaitsRestore()).toList();
+    if (restoring.isEmpty()
+        || !voters.stream().allMatch(each -> restoring.contains(each) || lacksEntry(each, voters))
+        || (restoring.equals(voters) && voters.stream().allMatch(RepairOutcome::hasSnapshot))) {
       return;
     }
-    for (SimulatedMember<?> member : voters) {
+    for (SimulatedMember<?> member : restoring) {
       if (hasSnapshot(member)) {
         world.marks().on(Excuse.RESTORE_WITHDRAWN);
         member.crash(CrashMode.KEEP_ALL);
         member.start();
       }
     }
+  }
+
+  /** Whether it has yet to apply a corrupt entry of which none of these voters has a copy. */
+  private static boolean lacksEntry(SimulatedMember<?> member, List<SimulatedMember<?>> voters) {
+    DiskContents disk = member.disk().data().contents();
+    return disk != null
+        && disk.corrupt().stream()
+            .filter(entry -> entry.index() > member.status().appliedIndex())
+            .anyMatch(entry -> voters.stream().noneMatch(voter -> hasCopy(voter, entry)));
+  }
+
+  private static boolean hasCopy(SimulatedMember<?> member, EntryId entry) {
+    DiskContents disk = member.disk().data().contents();
+    return disk != null
+        && disk.log().firstIndex() <= entry.index()
+        && !disk.corrupt().contains(entry);
   }
 
   private static boolean hasSnapshot(SimulatedMember<?> member) {
