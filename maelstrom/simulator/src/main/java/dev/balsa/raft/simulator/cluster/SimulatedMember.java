@@ -281,7 +281,7 @@ public final class SimulatedMember<R> extends Machine {
     if (database().isCorrupt()) {
       world.marks().on(Excuse.DATABASE_DELETED);
       deletesDatabase = true;
-    } else if (!disk().hasFailed() && !hosted().hasFailed(Observed.GROUP)) {
+    } else if (!disk().hasFailed() && !excusesStop(Observed.GROUP)) {
       requireDamage("stopped", cause);
     }
     exit();

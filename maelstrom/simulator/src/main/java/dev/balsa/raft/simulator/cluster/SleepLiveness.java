@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.cluster;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ final class SleepLiveness {
   private List<Object> situation = List.of();
   private List<Long> leaders = List.of();
   private long unchangedSince;
+  private long disturbedAt;
   private long lastSentAt;
   private long lastSilenceAt;
 
@@ -58,16 +60,20 @@ final class SleepLiveness {
     // moment.
     List<Long> known =
         replicas.stream().map(each -> each.run() == null ? 0L : statusOf(each).leader()).toList();
-    boolean isDisturbed = !known.equals(leaders) && !world.network().isHealthy();
+    if (!known.equals(leaders) && !world.network().isHealthy()) {
+      disturbedAt = now;
+    }
     leaders = known;
-    if (!current.equals(situation) || isDisturbed || world.network().has(Mishap.LOSS)) {
+    if (!current.equals(situation) || world.network().has(Mishap.LOSS)) {
       situation = current;
       unchangedSince = now;
       lastSilenceAt = now;
-    } else if (now - unchangedSince > STUCK_TIMEOUTS * timeoutNanos) {
+    } else if (now - Math.max(unchangedSince, disturbedAt) > STUCK_TIMEOUTS * timeoutNanos) {
       replicas.stream()
           .filter(each -> each.run() != null)
           .forEach(each -> checkAt(each, readmitted));
+    } else if (now - unchangedSince > STUCK_TIMEOUTS * timeoutNanos) {
+      world.marks().on(Excuse.IDLE_CHECK_DELAYED);
     }
     // Falling asleep needs messages that arrive soon and in order.
     if (now - lastSentAt > timeoutNanos || !world.network().isHealthy()) {

@@ -12,6 +12,7 @@ import dev.balsa.raft.simulator.check.Checkers;
 import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Figures;
@@ -241,6 +242,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   @Override
   public boolean canSpare(long member) {
     if (needsAllFounders()) {
+      marks().on(Excuse.FOUNDER_SPARED);
       return false;
     }
     if (repairs() && !oracle.isReplaceable(member(member))) {

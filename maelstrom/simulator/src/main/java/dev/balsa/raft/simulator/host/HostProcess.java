@@ -7,6 +7,7 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.disk.ObservedLogEngine;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.network.SimulatedTransport;
@@ -126,7 +127,7 @@ public final class HostProcess implements Turns.Member {
     return Objects.requireNonNull(host);
   }
 
-  HostedMachines hosted() {
+  private HostedMachines hosted() {
     return machine.hosted();
   }
 
@@ -142,6 +143,14 @@ public final class HostProcess implements Turns.Member {
       hosted().effects.add(HostedMachines.Effect.HALT);
     }
     return isInjected;
+  }
+
+  /** A leader that has halted or reopened its database is ready again in the same term. */
+  void onLeaderReady(long group, long term, long lastApplied) {
+    if (hosted().wasInterrupted(group) && leadership(group).excuseRepeat(term)) {
+      cluster.marks().on(Excuse.READY_AGAIN);
+    }
+    leadership(group).onReady(term, lastApplied);
   }
 
   /** The group must have been started in this process. */

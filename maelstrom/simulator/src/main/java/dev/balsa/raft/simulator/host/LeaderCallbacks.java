@@ -49,9 +49,10 @@ public final class LeaderCallbacks {
     isOverdue = false;
   }
 
-  /** A leader that has halted or reopened its database is ready again in the same term. */
-  void allowSameTerm() {
-    mayRepeatTerm = true;
+  /** Lets the next ready callback repeat the last term. Returns whether this term does. */
+  boolean excuseRepeat(long term) {
+    mayRepeatTerm = term == lastTerm;
+    return mayRepeatTerm;
   }
 
   public void onLost(long term) {

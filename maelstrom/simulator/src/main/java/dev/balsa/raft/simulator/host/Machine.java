@@ -8,6 +8,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.disk.DiskOwner;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Watch;
@@ -146,6 +147,16 @@ public abstract class Machine implements SimulatedNetwork.Endpoint, TransportOwn
   @Override
   public final HostedMachines hosted() {
     return hosted;
+  }
+
+  /** Whether an injected failure explains that this replica has stopped. */
+  public final boolean excusesStop(long group) {
+    boolean hasFailed = hosted.hasFailed(group);
+    // An apply-error is no interruption: it must stop the replica, so nothing is excused.
+    if (hasFailed && hosted.wasInterrupted(group)) {
+      cluster.marks().on(Excuse.STOPPED_AT_FAILURE);
+    }
+    return hasFailed;
   }
 
   /** The machine must be up. */

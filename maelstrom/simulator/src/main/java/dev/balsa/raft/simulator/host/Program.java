@@ -50,10 +50,7 @@ public abstract class Program implements NodeListener {
     if (node != null && !callbacks.hasLed()) {
       var unused = node.terminated().whenComplete((done, failure) -> callbacks.onTerminated());
     }
-    if (process.hosted().wasInterrupted(group)) {
-      callbacks.allowSameTerm();
-    }
-    callbacks.onReady(term, lastApplied(group));
+    process.onLeaderReady(group, term, lastApplied(group));
   }
 
   /** An override must call this. */

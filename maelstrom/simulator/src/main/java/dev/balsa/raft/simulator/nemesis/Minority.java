@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.nemesis;
 
 import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -40,8 +41,12 @@ final class Minority<R> {
     this.world = world;
     this.nemesis = nemesis;
     this.chance = world.chance().fork("minority");
-    if (nemesis.strikes().isEmpty() || world.needsAllFounders()) {
-      // Who has asked for no faults gets none. Nor can a founding do without a founder.
+    if (nemesis.strikes().isEmpty()) {
+      // Who has asked for no faults gets none.
+      return;
+    }
+    if (world.needsAllFounders()) {
+      world.marks().on(Excuse.FOUNDER_SPARED);
       return;
     }
     for (SimulatedMember<?> any : Victims.shuffled(world, chance)) {

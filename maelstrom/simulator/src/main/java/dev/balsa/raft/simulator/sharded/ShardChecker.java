@@ -141,6 +141,7 @@ final class ShardChecker<S, I, R> {
     if (isRestored && entry[1] == STATE_CHECK_KIND) {
       // A former replica may log one before it learns that the shard has moved. It changes no
       // state, so it is not the shard's history, and a later command may have its index.
+      world.marks().on(Excuse.RESTORED_STATE_CHECK);
       return;
     }
     int hash = Arrays.hashCode(entry);
@@ -289,6 +290,7 @@ final class ShardChecker<S, I, R> {
     Model.Step<S, Object> step = model.step(before, input);
     if (!isWrite && at.millis() >= at.deadline() && !model.accepts(input, step.output(), result)) {
       // The time of a read can pass a deadline before the entry that runs onTime is applied.
+      world.marks().on(Excuse.READ_PAST_DEADLINE);
       input = specification.input(call.command, at.deadline() - 1, at.version());
       step = model.step(before, input);
     }

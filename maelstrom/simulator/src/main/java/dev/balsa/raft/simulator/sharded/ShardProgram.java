@@ -191,7 +191,7 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
     if (process().onHalt(group)) {
       return;
     }
-    if (server.hosted().hasFailed(group)) {
+    if (server.excusesStop(group)) {
       server.exit(); // the remedy for an injected failure
     } else if (server.databases.behind.contains(group)) {
       // Shards does not restart a replica that has failed after its start.
