@@ -28,9 +28,6 @@ public interface MigrationControl {
   /** A hash of this code's schema steps and its migrations up to this version, or a constant. */
   long digest(int version);
 
-  /** Whether a raise from the version in use to this one runs a migration of this code. */
-  boolean migratesTo(int version);
-
   /** Whether this command may run a migration. */
   boolean isMigration(byte[] command);
 

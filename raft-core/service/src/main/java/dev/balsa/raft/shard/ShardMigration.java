@@ -41,8 +41,9 @@ final class ShardMigration {
     this.refusals = cluster.catalog().refusals;
   }
 
+  /** Also if all have run: another replica may have a later one, which only the poll shows. */
   boolean isNeededFor(int version) {
-    return migrations != null && migrations.migratesTo(version);
+    return migrations != null && migrations.digest(version) != MigrationControl.NONE;
   }
 
   /** Whether no shard has served yet, and the catalog is below a version that has a migration. */

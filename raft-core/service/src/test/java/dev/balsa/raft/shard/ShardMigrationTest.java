@@ -19,7 +19,7 @@ class ShardMigrationTest {
   private int attempts;
 
   /** Its one statement is a number that it adds. It refuses if the total is negative. */
-  private final class Migrating extends Leases {
+  private class Migrating extends Leases {
     private final String statement;
 
     Migrating(int supported, String statement) {
@@ -129,6 +129,47 @@ class ShardMigrationTest {
         .hasMessageContaining("member 3 has other migrations")
         .returns(RefusedException.MIGRATIONS_DIFFER, RaftException::code);
     assertThat(hosts.on(4).catalog().applicationVersion()).isEqualTo(1);
+  }
+
+  @Test
+  void aShardRefusesIfItsLeaderLacksALaterMigration() {
+    use("100");
+    LongStream.rangeClosed(1, 4).forEach(id -> hosts.versions.put(id, 2));
+    hosts.begin();
+    LongStream.rangeClosed(1, 4).forEach(id -> hosts.deploy(id, 3));
+    hosts.machines =
+        version ->
+            new Migrating(version, "100") {
+              @Override
+              public List<Migration> migrations() {
+                return List.of(Migration.sql(2, "100"), Migration.sql(3, "5"));
+              }
+            };
+    hosts.deploy(1, 3);
+    hosts.run(5_000);
+    assertThat(hosts.await(hosts.on(1).replica(SHARD)).node().status().leader()).isIn(2L, 3L);
+
+    assertThat(RaftException.from(hosts.failureOf(hosts.on(4).raiseVersion(3))))
+        .returns(RefusedException.MIGRATIONS_DIFFER, RaftException::code);
+    assertThat(versions()).containsExactly(2);
+  }
+
+  @Test
+  void aReplicaThatIsLostDuringTheRaiseDelaysItUntilItIsReplaced() {
+    use("100");
+    hosts.begin();
+    deployAll();
+    hosts.await(hosts.on(4).catalog().raiseApplicationVersion(2));
+    hosts.crash(3);
+    var raise = hosts.on(4).raiseVersion(2);
+    hosts.run(20_000);
+    assertThat(raise).isNotDone();
+    assertThat(hosts.await(hosts.on(4).info(SHARD)).problem()).contains("member 3 does not answer");
+    add(SHARD, 1);
+
+    hosts.await(hosts.on(1).move(SHARD, 3, 4));
+    hosts.await(raise);
+    assertThat(total(SHARD)).isEqualTo(101);
   }
 
   @Test
