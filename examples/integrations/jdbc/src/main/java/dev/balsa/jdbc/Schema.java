@@ -46,11 +46,13 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
             : sql.strings("SELECT sql FROM sqlite_master WHERE sql IS NOT NULL ORDER BY rowid"));
   }
 
-  /** Records a statement of a migration that has just run. */
-  static void recordMigrated(String statement, Sql sql) throws SQLException {
+  static void recordMigrated(List<SqlText> statements, Sql sql) throws SQLException {
     long last =
         sql.query("SELECT COUNT(*) FROM balsa_schema WHERE step < 0", row -> row.getLong(1)).get(0);
-    sql.update("INSERT INTO balsa_schema VALUES (?, ?)", -last - 1, statement);
+    for (SqlText statement : statements) {
+      last++;
+      sql.update("INSERT INTO balsa_schema VALUES (?, ?)", -last, statement.toString());
+    }
   }
 
   private List<String> definitions() {

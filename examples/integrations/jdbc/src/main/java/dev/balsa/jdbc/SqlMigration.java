@@ -46,10 +46,16 @@ final class SqlMigration implements AutoCloseable {
       sqlite = new SqliteMigration(sql, clock);
     }
     for (Migration migration : migrations) {
-      for (String text : migration.statements()) {
-        for (SqlText statement : database.parse(text).statements()) {
-          run(migration.version(), statement);
-        }
+      List<SqlText> statements =
+          migration.statements().stream()
+              .flatMap(text -> database.parse(text).statements().stream())
+              .toList();
+      // Not between the statements, where it would set last_insert_rowid().
+      if (sqlite != null) {
+        Schema.recordMigrated(statements, sql);
+      }
+      for (SqlText statement : statements) {
+        run(migration.version(), statement);
       }
     }
     if (sqlite != null) {
@@ -81,7 +87,6 @@ final class SqlMigration implements AutoCloseable {
       }
       throw RejectedException.ofConstraint(violation.name(), violation.detail() + ", " + where);
     }
-    Schema.recordMigrated(text, sql);
   }
 
   private void runOnH2(SqlText statement) throws SQLException {
@@ -91,6 +96,7 @@ final class SqlMigration implements AutoCloseable {
     }
     String text = statement.toString();
     execute(sql, isStrict ? H2Functions.withReplicatedClock(text) : text);
+    Schema.recordMigrated(List.of(statement), sql); // the next one is checked against it
   }
 
   static void execute(Sql sql, String text) throws SQLException {
@@ -114,7 +120,7 @@ final class SqlMigration implements AutoCloseable {
       return Violation.of(Violation.Kind.CONSTRAINT, "column", "the existing rows do not fit it");
     }
     Violation violation = database.violation(sql, failure, statement, schema);
-    return violation == null && StepRules.isData(statement)
+    return violation == null && StepRules.fillsRows(statement)
         ? database.invalidData(sql, failure, statement)
         : violation;
   }

@@ -42,6 +42,9 @@ final class SqliteMigration implements AutoCloseable {
     if (isData && program.localInput != null) {
       throw new Violation.Found(Violation.localInput(program.localInput));
     }
+    if (program.usesChanges) { // the EXPLAIN above has reset it
+      throw new Violation.Found(Violation.refused("changes() is always 0 here; use count(*)"));
+    }
     dates.pure = isData ? program.onlyPureFunctions : program.pureFunctions;
     dates.failure = null;
     long clockReads = dates.clockReads;

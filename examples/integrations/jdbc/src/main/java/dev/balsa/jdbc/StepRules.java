@@ -114,7 +114,7 @@ final class StepRules {
       return reason;
     }
     boolean usesClock = database.usesClock(statement);
-    boolean fillsRows = isData(statement) || isCopy(statement);
+    boolean fillsRows = fillsRows(statement);
     if (usesClock
         ? fillsRows || statement.has(0, "ALTER") || isGenerated(statement, database::usesClock)
         : fillsRows && reachesClock(statement, earlier)) {
@@ -205,6 +205,10 @@ final class StepRules {
 
   static boolean isData(SqlText statement) {
     return statement.isAny(0, "INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "WITH", "TRUNCATE");
+  }
+
+  static boolean fillsRows(SqlText statement) {
+    return isData(statement) || isCopy(statement);
   }
 
   private static boolean isCopy(SqlText statement) {

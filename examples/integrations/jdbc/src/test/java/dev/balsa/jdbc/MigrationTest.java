@@ -106,6 +106,14 @@ class MigrationTest {
         "sqlite|UPDATE OR ROLLBACK users SET id = 1",
         "sqlite|UPDATE users SET email = json(email)",
         "sqlite|INSERT INTO more (rowid) VALUES (9223372036854775807); INSERT INTO more VALUES (1)",
+        "sqlite|CREATE INDEX by_kind ON users (json_extract(email, '$.kind'))",
+        "sqlite|UPDATE users SET email = 'now'; CREATE INDEX by_day ON users (date(email))",
+        "sqlite|CREATE TABLE parts AS SELECT ntile(id - 1) OVER (ORDER BY id) FROM users",
+        "sqlite|CREATE TABLE typed (n INTEGER) STRICT; INSERT INTO typed SELECT email FROM users",
+        "h2|CREATE TABLE numbers AS SELECT CAST(email AS INTEGER) n FROM users",
+        "h2|CREATE TABLE found AS SELECT REGEXP_LIKE('a', CONCAT(email, '(')) n FROM users",
+        "h2|ALTER TABLE users ADD FOREIGN KEY (id) REFERENCES teams (id)",
+        "h2|ALTER TABLE users ADD UNIQUE (email)",
         "h2|UPDATE users SET team = 9",
         "h2|ALTER TABLE users ADD COLUMN age INTEGER NOT NULL",
         "h2|ALTER TABLE users ALTER COLUMN email SET NOT NULL",
@@ -162,6 +170,18 @@ class MigrationTest {
             "INSERT INTO tasks (due) VALUES ('2031-01-01 00:00:00')");
     test = TestMachine.start(Codec.STRING, code(migration));
     assertThat(rows("SELECT made FROM tasks")).containsExactly("2030-01-01 00:00:00");
+  }
+
+  @Test
+  void aStatementSeesTheLastRowidButNotTheChanges() {
+    startWithRows("sqlite");
+    String insert = "INSERT INTO teams VALUES (7)";
+    test.restart(code(Migration.sql(2, insert, "UPDATE users SET email = changes()")));
+    assertRefused(2, "changes() is always 0");
+
+    test.restart(code(Migration.sql(2, insert, "UPDATE users SET email = last_insert_rowid()")));
+    test.raiseVersion(2);
+    assertThat(rows("SELECT email FROM users")).containsExactly("7", "7", "7");
   }
 
   /** The example of docs/databases.md. */

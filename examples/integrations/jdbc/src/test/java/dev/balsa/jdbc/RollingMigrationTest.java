@@ -181,6 +181,29 @@ class RollingMigrationTest {
     assertAllAgree();
   }
 
+  @Test
+  void anImportedFileStaysAtVersionOneUntilTheRaise() throws Exception {
+    Path file = root.resolve("app.db");
+    try (Sql plain = SqliteSpace.open(file, "")) {
+      for (String step : STEPS) {
+        plain.execute(step);
+      }
+      plain.execute("INSERT INTO authors VALUES (1, 'ann@example.org')");
+      plain.execute("INSERT INTO posts VALUES (1, 1, 'hello'), (2, 9, 'an orphan')");
+      plain.commit();
+    }
+    code = () -> new Scripted(database, STEPS, secondVersion("DELETE FROM drafts"));
+    nodes.put(1, builder(1).bootstrapFromState(Members.of("1=" + address(1)), file).start());
+    assertThat(rows(1, POSTS)).hasSize(2);
+    join(2);
+    assertThatThrownBy(() -> raise(1)).hasMessageContaining("posts has a row without a parent");
+
+    call(1, "DELETE FROM posts WHERE id = 2");
+    raise(1);
+    assertMigrated(1, 1);
+    assertMigrated(2, 1);
+  }
+
   private void assertMigrated(int id, int posts) throws Exception {
     assertThat(rows(id, "SELECT id FROM posts WHERE size = length(body)")).hasSize(posts);
     assertThat(rows(id, "SELECT rowid FROM words WHERE words MATCH 'hello'")).hasSize(posts);
