@@ -59,6 +59,28 @@ class RerunsTest {
     assertThat(rerun).containsSequence(beforeElection);
   }
 
+  @Test
+  void checkReplacesSeedsByReruns() {
+    SeedResult passed =
+        Simulation.of(new LedgerService(Ledger::new))
+            .faults(Faults.exactly("ambush 0 1000000000 1"))
+            .duration(Duration.ofSeconds(1))
+            .run(1);
+    List<Long> seeds = new ArrayList<>();
+    SimulationReport report =
+        SimulationFailure.check(
+            1,
+            21,
+            seed -> {
+              seeds.add(seed);
+              return passed;
+            });
+
+    assertThat(report.seeds()).isEqualTo(21);
+    assertThat(seeds.get(20)).isNotEqualTo(1);
+    assertThat(Reruns.original(seeds.get(20))).isEqualTo(1);
+  }
+
   private static List<String> traceOf(long seed) {
     List<String> lines = new ArrayList<>();
     SeedResult result =

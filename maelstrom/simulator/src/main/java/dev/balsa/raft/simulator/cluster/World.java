@@ -26,7 +26,6 @@ import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
@@ -136,14 +135,10 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
 
   /** Of whom a member knows when it wants to join. */
   Members contacts(long joiner) {
-    TreeMap<Long, String> addresses = new TreeMap<>();
-    for (SimulatedMember<R> member : members) {
-      if (member.id() != joiner && !member.disk().isForeign()) {
-        addresses.put(member.id(), addressOf(member.id()));
-      }
-    }
+    List<SimulatedMember<R>> others = new ArrayList<>(members);
+    others.removeIf(member -> member.id() == joiner || member.disk().isForeign());
     // Beyond recovery nobody may be left.
-    return addresses.isEmpty() ? bootstrap : Members.of(addresses);
+    return others.isEmpty() ? bootstrap : membersOf(others.stream().mapToLong(SimulatedMember::id));
   }
 
   /** Starts members and clients. */

@@ -37,7 +37,7 @@ public final class MembershipFaults {
     };
   }
 
-  /** One of the five simple changes, or else these steps. */
+  /** Draws one of the five simple changes or {@code sixth}, with equal odds. */
   public static Steps draw(SeededRandom chance, Steps sixth) {
     return switch (chance.below(6)) {
       case 0 -> MembershipFaults::grow;
