@@ -56,7 +56,6 @@ public record SeedResult(
     String picture,
     String lastEvents,
     long uncheckedRejections) {
-
   /** A result without unchecked rejections. */
   public SeedResult(
       long seed,

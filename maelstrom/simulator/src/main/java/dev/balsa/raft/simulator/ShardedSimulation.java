@@ -13,6 +13,7 @@ import dev.balsa.raft.simulator.sharded.ShardedRun;
 import dev.balsa.raft.simulator.sharded.Specification;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -184,7 +185,7 @@ public final class ShardedSimulation<R> {
         nemesis.run(duration.toNanos());
       }
       if (cluster.verdict().violation() == null) {
-        nemesis.heal();
+        nemesis.healAllBut(List.of());
         run.settle();
       }
     } catch (RuntimeException | AssertionError e) {

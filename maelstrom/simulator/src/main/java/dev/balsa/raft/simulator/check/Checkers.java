@@ -156,13 +156,15 @@ public final class Checkers {
     } else if (event instanceof TraceEvent.RoleChanged now) {
       onRoleChanged(member, before, now);
     } else if (event instanceof TraceEvent.Configured now) {
-      onConfigured(member, before, now.membership());
+      configurations.onConfigured(member, before, now.membership());
+      replication.onConfigured(member, before, now.membership());
     } else if (event instanceof TraceEvent.ReadAsked now && now.refusal() == null) {
       onReadAsked(member, before, now.request());
     } else if (event instanceof TraceEvent.ReadEnded now) {
       onReadEnded(member, before, now.state());
     } else if (event instanceof TraceEvent.Dropped now) {
-      onDropped(member, now.violation().from());
+      replies.onDropped(member, now.violation().from());
+      replication.onDropped(member, now.violation().from());
     } else if (event instanceof TraceEvent.Resumed now) {
       terms.onResumed(now.term());
     } else if (event instanceof TraceEvent.Started) {
@@ -192,12 +194,6 @@ public final class Checkers {
   /** The member's listener is notified that this configuration has removed it. */
   public void onRemoved(Observed member, NodeView view, Membership removal) {
     removals.onRemoved(member, view, removal);
-  }
-
-  /** The member's core does not believe the message that it has just taken. */
-  public void onDropped(Observed member, long from) {
-    replies.onDropped(member, from);
-    replication.onDropped(member, from);
   }
 
   /** The member's core decides to say this. It leaves later, or never: see {@link #onSend}. */
@@ -252,16 +248,6 @@ public final class Checkers {
    */
   public void onCommitted(Observed member, NodeView before, long index) {
     configurations.onCommitted(member, before, index);
-  }
-
-  /**
-   * Another configuration is in force in the member's core.
-   *
-   * @param before the core as it was
-   */
-  public void onConfigured(Observed member, NodeView before, Membership next) {
-    configurations.onConfigured(member, before, next);
-    replication.onConfigured(member, before, next);
   }
 
   /** The member is about to write this; {@link Observed#submitted} does not hold it yet. */

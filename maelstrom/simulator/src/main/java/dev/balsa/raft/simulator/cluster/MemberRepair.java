@@ -71,7 +71,7 @@ public final class MemberRepair {
     if (stage != Stage.INTACT
         && stage != Stage.OLDER_COPY
         && stage != Stage.RESUMING
-        && isBoundBy(committed())) {
+        && isBoundBy(world.configuration())) {
       stage = Stage.INTACT;
     }
     return stage == Stage.INTACT;
@@ -92,10 +92,6 @@ public final class MemberRepair {
     return wasVoter && !world.operator().hasChanged(member.id());
   }
 
-  private Membership committed() {
-    return world.checkers().configurations().committed();
-  }
-
   private boolean isBoundBy(Membership membership) {
     Member named = membership.member(member.id());
     long incarnation = member.disk().incarnation();
@@ -104,7 +100,7 @@ public final class MemberRepair {
 
   private void enter(Stage next) {
     stage = next;
-    wasVoter |= committed().voters().contains(member.id());
+    wasVoter |= world.configuration().voters().contains(member.id());
     isLetIn = false;
     hasFinding = false;
     mustBeEmptied = false;
@@ -211,7 +207,7 @@ public final class MemberRepair {
           && stage == Stage.REPLACEMENT
           && world.checkers().configurations().uncommitted().stream().noneMatch(this::isBoundBy)
           && sent.message().route().to().incarnation() != 0
-          && committed().contains(member.id())) {
+          && world.configuration().contains(member.id())) {
         violated("is bound by no configuration, and says " + sent.message());
       }
     }

@@ -27,7 +27,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record RepairOracle(World<?> world) {
-
   /** Whether all data that these members need survives on those of them that may supply it. */
   boolean dataSurvives(LongPredicate members, LongPredicate suppliers) {
     return world.members().stream().noneMatch(member -> member.disk().data().isPending())
@@ -64,7 +63,7 @@ public record RepairOracle(World<?> world) {
         }
       }
       // At level 0 only a leader supplies entries, and a member that lacks one does not campaign.
-      if (committed().featureLevel() == 0
+      if (world.configuration().featureLevel() == 0
           && !disk.corrupt().isEmpty()
           && sources.stream().noneMatch(source -> source.mayLead(disk))) {
         world.marks().on(Excuse.LEVEL_0_ENTRIES);
@@ -83,14 +82,10 @@ public record RepairOracle(World<?> world) {
       return false;
     }
     if (Quorums.isQuorum(
-        committed(), each -> disks.containsKey(each) && !disks.get(each).isIntact())) {
+        world.configuration(), each -> disks.containsKey(each) && !disks.get(each).isIntact())) {
       world.marks().on(Situation.QUORUM_CORRUPT);
     }
     return true;
-  }
-
-  private Membership committed() {
-    return world.checkers().configurations().committed();
   }
 
   /**
@@ -98,7 +93,7 @@ public record RepairOracle(World<?> world) {
    * voter, also by the member's own log; and peers must know which directory is the member's.
    */
   public boolean isReplaceable(SimulatedMember<?> member) {
-    return isReplaceableBy(committed(), member.id())
+    return isReplaceableBy(world.configuration(), member.id())
         && isReplaceableBy(lastConfigurationOf(member), member.id());
   }
 

@@ -174,6 +174,11 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     return machines.databases();
   }
 
+  /** The latest configuration that any member has known to be committed. */
+  public Membership configuration() {
+    return checkers.configurations().committed();
+  }
+
   public Machines<R> machines() {
     return machines;
   }

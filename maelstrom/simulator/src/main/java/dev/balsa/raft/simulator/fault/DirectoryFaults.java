@@ -55,7 +55,7 @@ public final class DirectoryFaults {
 
   /** A copy of such a member would lead at once: it asks nobody, so nobody can refuse it. */
   private static boolean isQuorumAlone(World<?> world, SimulatedMember<?> member) {
-    return Stream.of(member.view().membership(), world.checkers().configurations().committed())
+    return Stream.of(member.view().membership(), world.configuration())
         .anyMatch(membership -> Quorums.isQuorum(membership, id -> id == member.id()));
   }
 
@@ -75,7 +75,7 @@ public final class DirectoryFaults {
    * leader has written that down, nobody can tell an emptied disk from one that is new.
    */
   private static boolean isKnownByDirectory(World<?> world, SimulatedMember<?> member) {
-    Membership committed = world.checkers().configurations().committed();
+    Membership committed = world.configuration();
     Member named = committed.member(member.id());
     return named != null
         && named.memberId().incarnation() != 0

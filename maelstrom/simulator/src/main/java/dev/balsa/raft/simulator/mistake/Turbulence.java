@@ -7,7 +7,6 @@ import org.jspecify.annotations.NullMarked;
 /** The crashes and network faults that go on while a mistake lasts. */
 @NullMarked
 record Turbulence(Fleet fleet, SeededRandom chance) {
-
   /** Lets 5 to 20 election timeouts pass, with up to three faults; none of them outlasts that. */
   void last() {
     int faults = chance.below(4);

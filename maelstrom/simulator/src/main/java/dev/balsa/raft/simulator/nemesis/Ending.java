@@ -218,7 +218,7 @@ public final class Ending<R> {
   }
 
   private boolean isQuiet() {
-    if (world.checkers().configurations().committed().isJoint()) {
+    if (world.configuration().isJoint()) {
       return false;
     }
     Status first = world.survivors().get(0).status();
@@ -295,8 +295,6 @@ public final class Ending<R> {
         text.append(" as ").append(member.status().self()).append(member.host().repairs());
       }
     }
-    return world.repairs()
-        ? text + "\n  " + world.checkers().configurations().committed()
-        : text.toString();
+    return world.repairs() ? text + "\n  " + world.configuration() : text.toString();
   }
 }

@@ -24,6 +24,7 @@ import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.mistake.DirectoryMistakes;
 import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
+import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.sharded.Deployment;
 import dev.balsa.raft.simulator.sharded.Drills;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
@@ -110,7 +111,9 @@ public enum FaultKind {
   CRASH_IN_APPLY(often(), briefly(), DatabaseFaults::crashInApply),
   CRASH_IN_MAINTENANCE(seldom(), seconds(), DatabaseFaults::crashInMaintenance),
   LOST_DATABASE(
-      seldom(), moment(), service(DatabaseFaults::lost).or(shards(ShardFaults::lostDatabase))),
+      seldom(),
+      moment(),
+      service(DatabaseFaults::lost).or(ShardFaults.badDatabase(files -> FileImage.EMPTY))),
   OLDER_DATABASE(
       seldom(), seconds(), service(DatabaseFaults::older).or(shards(ShardFaults::olderDatabase))),
 
@@ -183,7 +186,7 @@ public enum FaultKind {
   CORRUPT_DATABASE(
       seldom(),
       moment(),
-      service(DatabaseFaults::corrupt).or(shards(ShardFaults::corruptDatabase))),
+      service(DatabaseFaults::corrupt).or(ShardFaults.badDatabase(FileImage::overwritten))),
   HALT(seldom(), briefly(), ApplyFaults.of(ApplyFaults::halt)),
   SKIP(often(), seconds(), ApplyFaults.of(ApplyFaults::skip)),
   REPLACE_STATE(often(), briefly(), ApplyFaults.of(ApplyFaults::replaceState)),

@@ -133,11 +133,6 @@ public final class Nemesis {
     return end;
   }
 
-  /** Ends all faults. */
-  public void heal() {
-    healAllBut(List.of());
-  }
-
   private void begin(Strike strike) {
     if (!world.isOpen()) {
       return;
@@ -156,7 +151,7 @@ public final class Nemesis {
   }
 
   /** No more harm, and what was done is made good: everybody runs, but those who are left. */
-  void healAllBut(List<? extends Machine> left) {
+  public void healAllBut(List<? extends Machine> left) {
     world.close();
     world.trace().note("heal", 0, "all but " + left.stream().map(Machine::id).toList());
     List<Runnable> ends = List.copyOf(lasting);

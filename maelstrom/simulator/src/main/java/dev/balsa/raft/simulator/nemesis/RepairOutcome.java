@@ -22,10 +22,9 @@ import org.jspecify.annotations.Nullable;
 /** What the end of a run with repair on has to show. */
 @NullMarked
 record RepairOutcome(World<?> world) {
-
   /** What is not repaired yet; null if every member is intact and has its role back. */
   @Nullable String unfinished() {
-    Membership committed = world.checkers().configurations().committed();
+    Membership committed = world.configuration();
     for (SimulatedMember<?> member : world.survivors()) {
       if (!member.isUp() || !member.repair().isIntact()) {
         return member.observed() + " is not admitted";
@@ -58,7 +57,7 @@ record RepairOutcome(World<?> world) {
    * restarting its member.
    */
   void maybeWithdrawRestores(LongPredicate isHealed) {
-    Membership committed = world.checkers().configurations().committed();
+    Membership committed = world.configuration();
     List<SimulatedMember<?>> voters = new ArrayList<>(world.members());
     voters.removeIf(
         each ->

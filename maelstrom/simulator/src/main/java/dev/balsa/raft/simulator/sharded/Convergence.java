@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 /** Compares the hosts with the catalog after the faults have ended. */
 @NullMarked
 record Convergence(Deployment<?> world, List<Long> created, int version) {
-
   /** Reads the catalog, which takes simulated time, and returns what has not settled. */
   List<String> problems() {
     List<ShardInfo> catalog = new ArrayList<>();

@@ -63,24 +63,19 @@ public final class ShardFaults {
     };
   }
 
-  /** One of a host's databases is deleted, and its log stays. */
-  public static @Nullable Runnable lostDatabase(Deployment<?> world, SeededRandom random) {
-    return changeDatabase(world, random, files -> FileImage.EMPTY);
-  }
-
-  /** One of a host's databases is overwritten. An operator deletes it when it does not open. */
-  public static @Nullable Runnable corruptDatabase(Deployment<?> world, SeededRandom random) {
-    return changeDatabase(world, random, FileImage::overwritten);
-  }
-
-  private static @Nullable Runnable changeDatabase(
-      Deployment<?> world, SeededRandom random, UnaryOperator<FileImage> fault) {
-    Server<?> server = world.anyMember(random);
-    List<Long> shards = List.copyOf(server.databases.directories.keySet());
-    return !shards.isEmpty()
-            && changeDatabase(world, server, Deployment.pick(shards, random), fault)
-        ? Fault.BY_ITSELF
-        : null;
+  /** One of a host's databases is deleted or overwritten, and its log stays. */
+  public static Fault badDatabase(UnaryOperator<FileImage> change) {
+    return (cluster, random) -> {
+      if (!(cluster instanceof Deployment<?> world)) {
+        return null;
+      }
+      Server<?> server = world.anyMember(random);
+      List<Long> shards = List.copyOf(server.databases.directories.keySet());
+      return !shards.isEmpty()
+              && changeDatabase(world, server, Deployment.pick(shards, random), change)
+          ? Fault.BY_ITSELF
+          : null;
+    };
   }
 
   private static boolean changeDatabase(

@@ -85,7 +85,7 @@ public final class MembershipStories extends Story {
   private void comeBack(Runnable reconnect) {
     reconnect.run();
     SimulatedMember<?> leader = world.leader();
-    boolean isOut = !world.checkers().configurations().committed().contains(outcast.id());
+    boolean isOut = !world.configuration().contains(outcast.id());
     if (leader != null && isOut) {
       requireSteady(leader, "m" + outcast.id() + " was removed and campaigns");
     }

@@ -84,7 +84,10 @@ public final class NetworkStories extends Story {
     // Who has less than the others can be reached by all and elected by none: that is
     // star-network-stale-hub.
     SimulatedMember<?> hub =
-        freshest(world.members().stream().filter(member -> member != leader).toList());
+        world.members().stream()
+            .filter(member -> member != leader)
+            .max(Comparator.comparingLong(member -> member.view().lastIndex()))
+            .orElseThrow();
     repairLater(NetworkFaults.allow(world, (one, other) -> one == hub || other == hub));
     requireResignation(leader, "and hears one member alone");
     // Without check-quorum it leads on, and the hub follows it.
@@ -97,12 +100,6 @@ public final class NetworkStories extends Story {
             requireSteady(next, "it alone is reached by all");
           });
     }
-  }
-
-  private static SimulatedMember<?> freshest(List<? extends SimulatedMember<?>> members) {
-    return members.stream()
-        .max(Comparator.comparingLong(member -> member.view().lastIndex()))
-        .orElseThrow();
   }
 
   /** broken-triangle: leader and follower reach each other through a third member only. */

@@ -13,7 +13,6 @@ import java.util.function.Predicate;
  * @param fails whether a schedule still fails; asked many times
  */
 record Minimizer(Predicate<List<String>> fails) {
-
   /** A part of {@code failing} that fails, and no longer does with any one strike left out. */
   List<String> minimize(List<String> failing) {
     List<String> kept = failing;

@@ -13,7 +13,6 @@ import java.util.stream.Collectors;
  * @param property what was broken
  */
 record RegressionTest(Subject subject, String property) {
-
   private String calls() {
     Faults settings = subject.profile().faults();
     return (settings.mustRecover() ? "" : ".beyondRecovery()")

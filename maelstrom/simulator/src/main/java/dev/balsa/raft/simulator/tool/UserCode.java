@@ -23,7 +23,6 @@ import java.util.List;
  * StateMachine} alone. It has a constructor without parameters, and need not be public.
  */
 record UserCode(Constructor<?> constructor, boolean hasPreset) {
-
   /**
    * Finds a class.
    *
