@@ -16,13 +16,18 @@ public final class LinkStories extends Story {
   /** The leader's apply hangs. It serves nobody, so another member should lead. */
   public boolean hungLeader() {
     SimulatedMember<?> leader = settledLeader();
-    if (leader == null || world.options().applyOnLoop()) {
+    if (leader == null) {
       return false;
     }
-    leader.slowApply(Machine.HANGS);
-    repairLater(() -> leader.slowApply(0));
-    // Only a command can hang in apply, and the clients may be sending none.
-    load(leader, 2, 20, () -> {});
+    if (world.options().applyOnLoop()) {
+      leader.pause(); // the event loop hangs with it
+      repairLater(leader::resume);
+    } else {
+      leader.slowApply(Machine.HANGS);
+      repairLater(() -> leader.slowApply(0));
+      // Only a command can hang in apply, and the clients may be sending none.
+      load(leader, 2, 20, () -> {});
+    }
     requireSuccessor(leader, SOMEDAY, next -> {});
     return true;
   }
