@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.simulator.check.Observed;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
@@ -57,8 +58,9 @@ public final class Shards {
     // A deletion before any group has its level would leave the hosts at level 1, without the
     // preset.
     boolean isTooEarly = world.options().strict() && world.needsAllFounders();
-    if (world.isOpen()
-        && !isTooEarly
+    if (isTooEarly && world.isOpen() && world.focus().maxShards() > 0) {
+      world.marks().on(Excuse.GROUP_POSTPONED);
+    } else if (world.isOpen()
         && existing < world.focus().maxShards()
         && chance.oneIn(world.focus() == Focus.NONE ? 8 : 2)) {
       create();
