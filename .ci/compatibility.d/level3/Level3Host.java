@@ -118,7 +118,8 @@ public final class Level3Host extends ShardHost {
       }
       if (e.getCause() instanceof OutcomeUnknownException unknown
           && unknown.reasonName().equals("SKIPPED")) {
-        return unknown.getMessage();
+        // The wording is not stored, and differs between versions. The index is.
+        return unknown.getMessage().replaceFirst("^SKIPPED: .*(at index \\d+).*", "SKIPPED: $1");
       }
       throw e;
     }
