@@ -44,24 +44,28 @@ public final class MemberClock implements NanoClock {
     this.onChange = onChange;
   }
 
+  @Override
+  public long nanoTime() {
+    return nanos();
+  }
+
   /** Starts equal on all members, then drifts, freezes and jumps with the monotonic clock. */
   @Override
   public long epochMillis() {
-    return FIRST_EPOCH_MILLIS + wallErrorMillis + (nanoTime() - begin) / 1_000_000;
+    return FIRST_EPOCH_MILLIS + wallErrorMillis + (nanos() - begin) / 1_000_000;
   }
 
-  @Override
-  public long nanoTime() {
+  public long nanos() {
     long elapsed = world.getAsLong() - changedAt;
     return shown + elapsed + elapsed / 1000 * perMille;
   }
 
   /** How long it takes in the world until it shows this; for ever if it stands still. */
   public long worldNanosUntil(long nanos) {
-    if (nanos <= nanoTime()) {
+    if (nanos <= nanos()) {
       return 0;
     }
-    return perMille == FROZEN ? NEVER : (nanos - nanoTime()) * 1000 / (1000 + perMille);
+    return perMille == FROZEN ? NEVER : (nanos - nanos()) * 1000 / (1000 + perMille);
   }
 
   /** From now on it is that much too fast, or too slow if negative. */
@@ -90,7 +94,7 @@ public final class MemberClock implements NanoClock {
 
   private void change(long step, int newPerMille) {
     strayedNanos = strayedNanos() + step;
-    shown = nanoTime() + step;
+    shown = nanos() + step;
     changedAt = world.getAsLong();
     perMille = newPerMille;
     onChange.run();
