@@ -538,7 +538,7 @@ final class Administration {
 
   CompletableFuture<@Nullable Void> raiseVersion(int version) {
     return run(
-        task -> {
+        (Dispatcher.Task<@Nullable Void> task) -> {
           task.mayHaveEffect = true;
           task.then(
               cluster.node().raiseApplicationVersion(version),
