@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The job queue as a StatefulSet; see docs/kubernetes.md. Set the image to one that runs JobsApplication.
+# The job queue as a StatefulSet; see docs/4-operate/kubernetes.md. Set the image to one that runs JobsApplication.
 # There is no TLS here, so the NetworkPolicy is all that protects the ports: any client may administer.
 apiVersion: v1
 kind: Service

@@ -27,7 +27,7 @@ tests:
           - exp_labels: {job: balsa-kv, severity: warning}
             exp_annotations:
               summary: 1 member(s) of balsa-kv cannot be scraped
-              description: Start them again; exit statuses say whether that helps (docs/kv/operations.md).
+              description: Start them again; exit statuses say whether that helps (examples/kv/docs/operations.md).
       - eval_time: 10m
         alertname: QuorumAtRisk
         exp_alerts:

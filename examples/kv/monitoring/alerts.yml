@@ -11,7 +11,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} member(s) of {{ $labels.job }} cannot be scraped"
-          description: "Start them again; exit statuses say whether that helps (docs/kv/operations.md)."
+          description: "Start them again; exit statuses say whether that helps (examples/kv/docs/operations.md)."
 
       - alert: QuorumAtRisk
         expr: sum by (job) (up{job="balsa-kv"}) <= floor(count by (job) (up{job="balsa-kv"}) / 2) + 1 and count by (job) (up{job="balsa-kv"}) > 2 and sum by (job) (up{job="balsa-kv"}) < count by (job) (up{job="balsa-kv"})

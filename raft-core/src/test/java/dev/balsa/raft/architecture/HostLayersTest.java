@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The layers of the host, as docs/ARCHITECTURE.md lists them. */
+/** The layers of the host, as docs/6-internals/ARCHITECTURE.md lists them. */
 @AnalyzeClasses(
     packages = "dev.balsa.raft",
     importOptions = {ImportOption.DoNotIncludeTests.class, ImportOption.DoNotIncludeJars.class})

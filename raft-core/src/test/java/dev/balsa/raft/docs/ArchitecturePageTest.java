@@ -26,7 +26,7 @@ class ArchitecturePageTest {
   @BeforeEach
   void read() throws IOException {
     Path root = ScenarioTags.root();
-    page = Files.readString(root.resolve("docs/ARCHITECTURE.md"));
+    page = Files.readString(root.resolve("docs/6-internals/ARCHITECTURE.md"));
     for (String module :
         matches("<module>(.*)</module>", Files.readString(root.resolve("pom.xml")))) {
       Path sources = root.resolve(module + SOURCES);

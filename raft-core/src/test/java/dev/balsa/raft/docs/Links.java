@@ -26,7 +26,9 @@ final class Links {
   private static final Pattern LINK =
       Pattern.compile("(?m)(?:]\\(|^\\[[^]\n]+]: +)(?![a-z]+:)([^)\\s]+)");
 
-  private static final Pattern PAGE_PATH = Pattern.compile("\\bdocs/[\\w/-]+\\.md(?:#[\\w-]+)?");
+  private static final Pattern PAGE_PATH =
+      Pattern.compile(
+          "\\b(?:(?:examples/kv/)?docs|maelstrom/traceability)/[\\w/-]+\\.md(?:#[\\w-]+)?");
 
   /** Names of text files: a known extension, or none, as scripts have. */
   private static final Pattern SOURCE =

@@ -12,15 +12,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/traceability/wal-faults.md} says what is true; {@code -Dscenarios.rewrite=true} makes
- * it so.
+ * {@code maelstrom/traceability/wal-faults.md} says what is true; {@code -Dscenarios.rewrite=true}
+ * makes it so.
  */
 class FaultTableTest {
   private static final int FAULTS = 35;
 
   private final Path root = ScenarioTags.root();
   private final ScenarioTable table =
-      new ScenarioTable(root.resolve("docs/traceability/wal-faults.md"), "W");
+      new ScenarioTable(root.resolve("maelstrom/traceability/wal-faults.md"), "W");
   private final Map<String, TreeSet<String>> classesByTag = ScenarioTags.classesByTag();
 
   FaultTableTest() throws IOException {}

@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * A table like that in {@code docs/traceability/raft-rules.md}: for each scenario what must hold,
- * the test classes that carry its id, and what each change that its tests must catch breaks. A row
- * without tests says in their place which type rules the scenario out, or that it is open.
+ * A table like that in {@code maelstrom/traceability/raft-rules.md}: for each scenario what must
+ * hold, the test classes that carry its id, and what each change that its tests must catch breaks.
+ * A row without tests says in their place which type rules the scenario out, or that it is open.
  */
 final class ScenarioTable {
   /** One row. */

@@ -12,15 +12,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/traceability/raft-rules.md} says what is true; {@code -Dscenarios.rewrite=true} makes
- * it so.
+ * {@code maelstrom/traceability/raft-rules.md} says what is true; {@code -Dscenarios.rewrite=true}
+ * makes it so.
  */
 class ScenarioTableTest {
   private static final int SCENARIOS = 89;
 
   private final Path root = ScenarioTags.root();
   private final ScenarioTable table =
-      new ScenarioTable(root.resolve("docs/traceability/raft-rules.md"), "R-");
+      new ScenarioTable(root.resolve("maelstrom/traceability/raft-rules.md"), "R-");
   private final Map<String, TreeSet<String>> classesByTag = ScenarioTags.classesByTag();
   private final List<PlantedChange> changes =
       PlantedChange.readAll(root.resolve("raft-core/src/test/resources/scenarios/changes.txt"));

@@ -11,14 +11,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docs/traceability/security.md} says what is true; {@code -Dscenarios.rewrite=true} makes
- * it so.
+ * {@code maelstrom/traceability/security.md} says what is true; {@code -Dscenarios.rewrite=true}
+ * makes it so.
  */
 class SecurityTableTest {
   private static final int PROMISES = 24;
 
   private final ScenarioTable table =
-      new ScenarioTable(ScenarioTags.root().resolve("docs/traceability/security.md"), "S");
+      new ScenarioTable(ScenarioTags.root().resolve("maelstrom/traceability/security.md"), "S");
   private final Map<String, TreeSet<String>> classesByTag = ScenarioTags.classesByTag();
 
   SecurityTableTest() throws IOException {}

@@ -55,7 +55,7 @@ import java.util.random.RandomGenerator;
 /**
  * The write-ahead log: a {@link LogEngine} on disk. Many groups share one stream of batches; a
  * batch costs one write and one sync, whatever it holds. The bytes are described in {@code
- * docs/internals/wal-format.md}.
+ * docs/6-internals/wal-format.md}.
  *
  * <p><b>Opening</b> reads and verifies everything. A write that a crash cut short is removed; any
  * other damage stops the opening with a {@link WalException} that says where and what to do,

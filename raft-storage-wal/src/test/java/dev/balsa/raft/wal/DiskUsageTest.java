@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The disk bound of docs/configuration.md, and recovery from a full disk, through a host. */
+/**
+ * The disk bound of docs/5-reference/configuration.md, and recovery from a full disk, through a
+ * host.
+ */
 class DiskUsageTest {
   private static final int SEGMENT = 64 << 10;
   private static final int EVERY = 64 << 10;

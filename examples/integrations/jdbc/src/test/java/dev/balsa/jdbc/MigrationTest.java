@@ -184,7 +184,7 @@ class MigrationTest {
     assertThat(rows("SELECT email FROM users")).containsExactly("7", "7", "7");
   }
 
-  /** The example of docs/databases.md. */
+  /** The example of docs/3-build/databases.md. */
   private static final class NewVisits extends Visits implements Versioned {
     NewVisits() {
       super(SqlDatabase.sqlite());

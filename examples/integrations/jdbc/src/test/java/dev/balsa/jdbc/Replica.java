@@ -30,7 +30,7 @@ final class Replica extends JdbcMachine<Long, String> implements Timed {
     Object run(Replica replica) throws Exception;
   }
 
-  /** Builds the entries of docs/internals/session-format.md, for all replicas of one group. */
+  /** Builds the entries of docs/6-internals/session-format.md, for all replicas of one group. */
   static final class Log {
     private final List<Body> bodies = new ArrayList<>();
 

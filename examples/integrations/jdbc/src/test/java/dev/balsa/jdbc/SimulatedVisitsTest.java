@@ -15,7 +15,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Simulates the example in docs/databases.md with the preset, as that page advises to run it. */
+/**
+ * Simulates the example in docs/3-build/databases.md with the preset, as that page advises to run
+ * it.
+ */
 @Tag("slow")
 class SimulatedVisitsTest {
   /** The input is the number of visits that a call adds. */

@@ -101,7 +101,8 @@ class MonitoringTest {
 
   /** The states that need an operator. */
   private static List<String> gaugesOfTheManual() throws IOException {
-    String section = Files.readString(MANUAL.resolve("monitoring.md")).split("\n## ", -1)[1];
+    String section =
+        Files.readString(MANUAL.resolve("4-operate/monitoring.md")).split("\n## ", -1)[1];
     List<String> gauges =
         Pattern.compile("(?m)^\\|`(\\w+)`\\|")
             .matcher(section)

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Runs the recipes of docs/pure-core.md for what a host must do itself. */
+/** Runs the recipes of docs/2-algorithm/pure-core.md for what a host must do itself. */
 class RecipesTest {
   private static final LeaseReads LEASES = LeaseReads.ofMillis(500);
 

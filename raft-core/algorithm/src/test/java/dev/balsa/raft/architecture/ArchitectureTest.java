@@ -15,7 +15,10 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Collection;
 import java.util.Map;
 
-/** The house as docs/ARCHITECTURE.md draws it: arrows one way, and a core without side effects. */
+/**
+ * The house as docs/6-internals/ARCHITECTURE.md draws it: arrows one way, and a core without side
+ * effects.
+ */
 @AnalyzeClasses(packages = "dev.balsa.raft", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
   private static final String ROOT = "dev.balsa.raft";

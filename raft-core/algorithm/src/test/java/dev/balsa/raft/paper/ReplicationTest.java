@@ -317,7 +317,7 @@ class ReplicationTest {
   // ---------------------------------------------------------------- heartbeats
 
   /**
-   * docs/internals/raft-deviations.md: a heartbeat commits by term and index, so it cannot commit
+   * docs/6-internals/raft-deviations.md: a heartbeat commits by term and index, so it cannot commit
    * what is not.
    */
   @Test

@@ -51,7 +51,8 @@ import java.util.Objects;
  *     What is not in memory is read from the log
  * @param snapshotEveryBytes after how many bytes of applied entries, of all groups together,
  *     snapshots are taken, at least 1; up to a quarter fewer. A group also waits until its entries
- *     have half the bytes of its last snapshot. Default 64 MiB; see {@code docs/configuration.md}
+ *     have half the bytes of its last snapshot. Default 64 MiB; see {@code
+ *     docs/5-reference/configuration.md}
  * @param trailingBytes how many bytes of trailing entries all groups together keep, at least 0. For
  *     a live follower that lags further, a leader keeps up to {@code snapshotEveryBytes} more, or
  *     the size of the group's snapshot if that is larger. Default 16 MiB
@@ -82,7 +83,7 @@ import java.util.Objects;
  * @param automaticSkipsPerMinute how many commands a typed group may skip by itself in any minute,
  *     when {@code apply} has thrown for them on every member; 0 to 1,000. Needs feature level 4,
  *     and must be set on all members. Default 0, with which the group halts; see {@code
- *     docs/halted-groups.md}
+ *     docs/4-operate/halted-groups.md}
  */
 public record NodeOptions(
     Duration tick,

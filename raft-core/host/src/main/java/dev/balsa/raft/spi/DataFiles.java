@@ -23,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The file operations that differ between POSIX systems and Windows, for a {@link LogEngine} or a
- * {@link DurableStateMachine}. docs/windows.md describes what is durable on Windows.
+ * {@link DurableStateMachine}. docs/5-reference/windows.md describes what is durable on Windows.
  *
  * <p><b>Threads.</b> Any. The operations block.
  */

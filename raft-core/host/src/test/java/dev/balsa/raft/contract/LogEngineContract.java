@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Timeout;
  *
  * <p>Whatever is asserted of the running engine is asserted again after a restart: durable means
  * that there is no difference. Each kind of acknowledged write must also survive {@linkplain
- * #reopenAfterCrash a crash}. docs/contract-tests.md has a recipe, and lists the faults that this
- * suite cannot see.
+ * #reopenAfterCrash a crash}. docs/5-reference/contract-tests.md has a recipe, and lists the faults
+ * that this suite cannot see.
  */
 public abstract class LogEngineContract {
   protected static final long GROUP = 7;

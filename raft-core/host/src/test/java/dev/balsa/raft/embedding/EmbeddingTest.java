@@ -28,7 +28,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** Runs the code that {@code docs/embedding.md} and {@code docs/requests.md} quote. */
+/**
+ * Runs the code that {@code docs/5-reference/embedding.md} and {@code docs/3-build/requests.md}
+ * quote.
+ */
 class EmbeddingTest {
   @Test
   void theCoreAloneReplicates() {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Runs the job queue that {@code docs/state-machines.md} quotes. */
+/** Runs the job queue that {@code docs/5-reference/state-machines.md} quotes. */
 class JobQueueTest {
   private static final UUID FIRST = new UUID(1, 1);
   private static final UUID SECOND = new UUID(1, 2);

@@ -23,7 +23,7 @@ import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The codecs of the JDK's types. The formats are in docs/internals/session-format.md. */
+/** The codecs of the JDK's types. The formats are in docs/6-internals/session-format.md. */
 @NullMarked
 final class BuiltInCodecs {
   private BuiltInCodecs() {}

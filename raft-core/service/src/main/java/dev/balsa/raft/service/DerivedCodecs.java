@@ -28,7 +28,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Derives codecs by reflection. The formats are in docs/internals/session-format.md. */
+/** Derives codecs by reflection. The formats are in docs/6-internals/session-format.md. */
 @NullMarked
 final class DerivedCodecs {
   private static final int MAX_QUOTED_NAME = 64;

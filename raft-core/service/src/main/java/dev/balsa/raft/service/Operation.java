@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A log entry of a typed state machine. The format is in docs/internals/session-format.md. */
+/** A log entry of a typed state machine. The format is in docs/6-internals/session-format.md. */
 @NullMarked
 @SuppressWarnings("ArrayRecordComponent") // operations are never compared or shared
 sealed interface Operation {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a skipped entry does to a typed machine. Each leaves a session row, which is never removed:
- * a replica without it has applied the entry. The formats are in docs/internals/session-format.md.
+ * a replica without it has applied the entry. The formats are in
+ * docs/6-internals/session-format.md.
  *
  * <p><b>Threads.</b> As {@link EntrySkipper}.
  */

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pins the stored formats, as docs/internals/session-format.md gives them, and their checks. */
+/** Pins the stored formats, as docs/6-internals/session-format.md gives them, and their checks. */
 class StoredFormatTest {
   private static final HexFormat HEX = HexFormat.of();
   private static final String DEFAULT_LIMITS =

@@ -19,7 +19,7 @@ import java.util.List;
 public interface FileSystem {
   /**
    * The operating system's files. On Windows a directory cannot be synced and an open file cannot
-   * be replaced; see docs/windows.md.
+   * be replaced; see docs/5-reference/windows.md.
    */
   static FileSystem real() {
     return RealFileSystem.instance();

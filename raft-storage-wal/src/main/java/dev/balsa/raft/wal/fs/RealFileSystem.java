@@ -69,7 +69,7 @@ final class RealFileSystem implements FileSystem {
           .warn(
               "Windows is supported for development and tests only: Java cannot sync a directory"
                   + " here, so a power loss may undo the creation or renaming of a file. Use Linux"
-                  + " in production; see docs/windows.md");
+                  + " in production; see docs/5-reference/windows.md");
     }
   }
 

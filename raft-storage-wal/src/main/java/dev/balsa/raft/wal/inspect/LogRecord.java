@@ -9,7 +9,7 @@ import java.nio.file.Path;
  * @param file its segment
  * @param offset where it begins in the file, in bytes
  * @param position its log position
- * @param type its type, by the name in {@code docs/internals/wal-format.md}
+ * @param type its type, by the name in {@code docs/6-internals/wal-format.md}
  * @param kind of an entry: its type; else empty
  * @param group whose; 0 of a record that concerns the whole log
  * @param index as the type has it

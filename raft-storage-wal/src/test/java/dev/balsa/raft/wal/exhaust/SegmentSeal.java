@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
 
 /**
  * Puts right checksums on a segment whose bytes were changed, so that a decoder gets to see the
- * changes. Written after {@code docs/internals/wal-format.md}, apart from the code that it tries.
+ * changes. Written after {@code docs/6-internals/wal-format.md}, apart from the code that it tries.
  */
 final class SegmentSeal {
   static final int BLOCK_BYTES = 64;

@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks the names, defaults and numeric ranges in {@code docs/configuration.md}. */
+/** Checks the names, defaults and numeric ranges in {@code docs/5-reference/configuration.md}. */
 class ConfigurationPageTest {
   private static final Pattern QUANTITY = Pattern.compile("(-?[\\d,]+)(?: (\\w+))?");
   private static final Pattern RANGE =
@@ -50,7 +50,7 @@ class ConfigurationPageTest {
   /** A builder, and the heading of its table. */
   record Builder(String heading, Supplier<Object> create) {
     Map<String, List<String>> rows() throws IOException {
-      return Page.read("docs/configuration.md").table(heading);
+      return Page.read("docs/5-reference/configuration.md").table(heading);
     }
 
     Map<String, Method> setters() {
@@ -97,7 +97,7 @@ class ConfigurationPageTest {
   @MethodSource("builders")
   void everyOptionHasARowAndEveryRowAnOption(Builder builder) throws IOException {
     assertThat(builder.rows().keySet())
-        .as("rows under '%s' in docs/configuration.md", builder)
+        .as("rows under '%s' in docs/5-reference/configuration.md", builder)
         .containsExactlyInAnyOrderElementsOf(builder.setters().keySet());
   }
 

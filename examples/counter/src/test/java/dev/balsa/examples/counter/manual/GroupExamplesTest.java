@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of docs/groups.md on the real WAL and transport. */
+/** Runs the code of docs/5-reference/groups.md on the real WAL and transport. */
 @Timeout(120)
 @Tag("slow")
 class GroupExamplesTest {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the tables in {@code docs/monitoring.md}, each under the name of its class. */
+/** Checks the tables in {@code docs/4-operate/monitoring.md}, each under the name of its class. */
 class MonitoringPageTest {
   @Test
   void everyHostMetricHasItsTypeAndAUnit() throws IOException {
@@ -69,9 +69,10 @@ class MonitoringPageTest {
 
   private static Map<String, List<String>> checkNames(Class<?> type, Stream<String> names)
       throws IOException {
-    Map<String, List<String>> rows = Page.read("docs/monitoring.md").table(type.getSimpleName());
+    Map<String, List<String>> rows =
+        Page.read("docs/4-operate/monitoring.md").table(type.getSimpleName());
     assertThat(rows.keySet())
-        .as("rows under '%s' in docs/monitoring.md", type.getSimpleName())
+        .as("rows under '%s' in docs/4-operate/monitoring.md", type.getSimpleName())
         .containsExactlyInAnyOrderElementsOf(names.distinct().toList());
     return rows;
   }

@@ -96,7 +96,7 @@ class SimulatedPagesTest {
     String own = Files.readString(Path.of(file)).replaceAll("\\s", "");
     String account =
         own.substring(own.indexOf("staticclassAccount"), own.indexOf("staticfinalclassAccountS"));
-    for (String page : List.of("README.md", "docs/getting-started.md")) {
+    for (String page : List.of("README.md", "docs/1-start/getting-started.md")) {
       assertThat(Files.readString(Page.ROOT.resolve(page)).replaceAll("\\s", "")).contains(account);
     }
   }

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The blocks of {@link #RECIPE} are JUnit classes, which {@code .ci/release check} runs.
  */
 class SnippetsTest {
-  private static final Path RECIPE = Page.ROOT.resolve("docs/contract-tests.md");
+  private static final Path RECIPE = Page.ROOT.resolve("docs/5-reference/contract-tests.md");
   private static final Pattern LOOPBACK = Pattern.compile("127\\.0\\.0\\.1:\\d+");
   private static final Pattern MODULE = Pattern.compile("<module>(.*?)</module>");
 
@@ -121,9 +121,13 @@ class SnippetsTest {
 
   private static List<Page> pages() throws IOException {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
-    for (Path file : files(Page.ROOT.resolve("docs"), ".md")) {
-      if (!file.equals(RECIPE)) {
-        pages.add(Page.read(Page.ROOT.relativize(file).toString()));
+    pages.add(Page.read("examples/ledger/README.md"));
+    pages.add(Page.read("maelstrom/workloads.md"));
+    for (String folder : List.of("docs", "examples/kv/docs", "maelstrom/traceability")) {
+      for (Path file : files(Page.ROOT.resolve(folder), ".md")) {
+        if (!file.equals(RECIPE)) {
+          pages.add(Page.read(Page.ROOT.relativize(file).toString()));
+        }
       }
     }
     return pages;

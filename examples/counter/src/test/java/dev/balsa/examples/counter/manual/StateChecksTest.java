@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snippets of docs/state-checks.md. */
+/** The snippets of docs/4-operate/state-checks.md. */
 @Timeout(120)
 class StateChecksTest {
   record Balances(Map<String, Long> byName) {}

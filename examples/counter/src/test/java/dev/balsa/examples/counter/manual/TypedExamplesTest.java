@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of docs/typed-commands.md on the real WAL and transport. */
+/** Runs the code of docs/3-build/typed-commands.md on the real WAL and transport. */
 @Timeout(120)
 @Tag("slow")
 class TypedExamplesTest {

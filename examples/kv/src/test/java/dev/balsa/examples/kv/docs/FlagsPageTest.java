@@ -28,9 +28,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** {@code docs/kv/flags.md} agrees with the command-line parsers. */
+/** {@code examples/kv/docs/flags.md} agrees with the command-line parsers. */
 class FlagsPageTest {
-  private static final String PAGE = "kv/flags.md";
+  private static final String PAGE = "examples/kv/docs/flags.md";
 
   /** Such as "1–1024 MiB" or "0+ bytes". */
   private static final Pattern RANGE = Pattern.compile("(\\d+)(?:–(\\d+)|\\+) \\w+");

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads the tables of the pages under {@code docs/}, and the sources that they describe. */
+/** Reads the tables of the manual's pages, and the sources that they describe. */
 public final class Manual {
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
 
@@ -68,7 +68,7 @@ public final class Manual {
   }
 
   private static String read(String page) throws IOException {
-    return Files.readString(root().resolve("docs").resolve(page));
+    return Files.readString(root().resolve(page));
   }
 
   private static Path root() {

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** {@code docs/kv/metrics.md} lists exactly what a running member exports, with the types. */
+/**
+ * {@code examples/kv/docs/metrics.md} lists exactly what a running member exports, with the types.
+ */
 class MetricsPageTest {
   @TempDir private Path directory;
 
@@ -32,7 +34,7 @@ class MetricsPageTest {
   @Timeout(60)
   void listsExactlyTheExportedMetrics() throws Exception {
     List<String> documented =
-        Manual.rows("kv/metrics.md", "Metrics").stream()
+        Manual.rows("examples/kv/docs/metrics.md", "Metrics").stream()
             .flatMap(row -> row.code(0).stream().map(name -> name + " " + row.cell(1)))
             .toList();
     try (KvMember member = startWithPeerAndCertificate()) {

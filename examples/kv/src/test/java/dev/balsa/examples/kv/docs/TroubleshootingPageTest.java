@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The messages in {@code docs/kv/troubleshooting.md} are ones that the code produces. */
+/** The messages in {@code examples/kv/docs/troubleshooting.md} are ones that the code produces. */
 class TroubleshootingPageTest {
   private static final Pattern STRING_LITERAL =
       Pattern.compile("(?<!')\"(?:[^\"\\\\\\n]++|\\\\.)*+\"");
@@ -33,7 +33,7 @@ class TroubleshootingPageTest {
             .map(MatchResult::group)
             .collect(Collectors.joining("\n"));
     List<String> quoted =
-        Manual.rows("kv/troubleshooting.md").stream()
+        Manual.rows("examples/kv/docs/troubleshooting.md").stream()
             .flatMap(row -> row.code(0).stream())
             .flatMap(message -> Stream.of(message.split(" \\.\\.\\. ")))
             .toList();

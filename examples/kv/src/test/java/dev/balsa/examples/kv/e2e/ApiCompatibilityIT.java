@@ -147,7 +147,7 @@ class ApiCompatibilityIT {
         .as("packages compared")
         .hasSameElementsAs(exported);
     assertThat(types.stream().flatMap(type -> breaks(type).stream()))
-        .as("incompatible changes in %s; see docs/compatibility.md", what)
+        .as("incompatible changes in %s; see docs/5-reference/compatibility.md", what)
         .isEmpty();
   }
 

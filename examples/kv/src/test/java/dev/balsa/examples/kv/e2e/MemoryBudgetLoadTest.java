@@ -59,7 +59,7 @@ class MemoryBudgetLoadTest {
   private static final int HEAP_MIB = 256;
   private static final int DIRECT_MIB = 128;
 
-  /** The bound of docs/kv/operations.md. */
+  /** The bound of examples/kv/docs/operations.md. */
   private static final int MAX_RESIDENT_MIB = HEAP_MIB + DIRECT_MIB + 160;
 
   private static final ByteString MEGABYTE = ByteString.copyFrom(new byte[1_000_000]);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Clients of a shard that use idempotency keys and sessions, repeat their calls at any replica, and
- * change the limits. They hold the library to the promises in docs/typed-commands.md.
+ * change the limits. They hold the library to the promises in docs/3-build/typed-commands.md.
  */
 @NullMarked
 final class SessionClients {

@@ -137,7 +137,7 @@ public final class Triggers {
       if (index == membership.id().index()) {
         return membership.isJoint() ? "a joint configuration commits" : "a configuration commits";
       }
-      // The version and kind bytes of docs/internals/session-format.md. An untyped command may
+      // The version and kind bytes of docs/6-internals/session-format.md. An untyped command may
       // look the same, which only adds a mark.
       Entry entry = watch.observed().submitted().entry(index);
       if (entry != null && entry.data().length > 1 && entry.data()[0] == 1) {

@@ -6,7 +6,7 @@ import java.util.Locale;
 
 /**
  * What the simulator made of one change; as text, a row of the table in {@code
- * docs/traceability/injected-bugs.md}.
+ * maelstrom/traceability/injected-bugs.md}.
  *
  * @param id the scenario whose rule was broken
  * @param story what the broken code does

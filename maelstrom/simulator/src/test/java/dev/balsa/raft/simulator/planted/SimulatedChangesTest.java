@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class SimulatedChangesTest {
   private static final Path ROOT = ScenarioTags.root();
-  private static final Path PAGE = ROOT.resolve("docs/traceability/injected-bugs.md");
+  private static final Path PAGE = ROOT.resolve("maelstrom/traceability/injected-bugs.md");
   private static final Path RESULTS = Path.of("target", "planted", "results.txt");
 
   /** How many the simulator is to find, whatever else it cannot see. */

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs this member's state checks one at a time, on request and as the leader periodically, and
- * answers those of other members. See docs/state-checks.md.
+ * answers those of other members. See docs/4-operate/state-checks.md.
  *
  * <p><b>Threads.</b> The loop's, unless a method says otherwise.
  */

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of one group's durable state machine; docs/internals/checkpoints.md has the layout.
+ * The files of one group's durable state machine; docs/6-internals/checkpoints.md has the layout.
  *
  * <p><b>Threads.</b> Any; it has no state but the files.
  */

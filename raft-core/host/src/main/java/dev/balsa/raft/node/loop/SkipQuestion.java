@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A member query of the topic {@code SKIP}. The format is in docs/internals/wire-format.md. */
+/** A member query of the topic {@code SKIP}. The format is in docs/6-internals/wire-format.md. */
 @NullMarked
 @SuppressWarnings("EnumOrdinal") // the order of both enums is the protocol
 record SkipQuestion(Kind kind, SkipId entry, boolean isAutomatic) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a host says about its replica when logs are compared. The encoding is in
- * docs/internals/wire-format.md.
+ * docs/6-internals/wire-format.md.
  *
  * @param needed the highest index known to be committed, by the log or by the database
  * @param isIntact whether the replica has entries, and is neither withdrawn nor resuming

@@ -91,7 +91,7 @@ public final class ClientConnections {
 
   void warn(String message) {
     if (warnings.admits()) {
-      log.warn("{}; see docs/kv/operations.md", message);
+      log.warn("{}; see examples/kv/docs/operations.md", message);
     }
   }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * {@code /health}, and {@code /livez} and {@code /readyz} with their named checks, as described in
- * docs/kv/metrics.md.
+ * examples/kv/docs/metrics.md.
  *
  * <p><b>Threads.</b> Safe for use by any event loop.
  */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Divides what the process has among everything that clients can make grow. The shares are listed
- * in docs/kv/operations.md.
+ * in examples/kv/docs/operations.md.
  *
  * @param heapBytes the heap that the member may fill
  * @param directBytes the direct memory that it may fill
