@@ -7,6 +7,7 @@ module dev.balsa.raft {
 
   exports dev.balsa.raft;
   exports dev.balsa.raft.backup;
+  exports dev.balsa.raft.diagnosis;
   exports dev.balsa.raft.lease;
   exports dev.balsa.raft.message;
   exports dev.balsa.raft.model;

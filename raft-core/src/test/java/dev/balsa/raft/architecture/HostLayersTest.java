@@ -113,7 +113,8 @@ class HostLayersTest {
   static final ArchRule theServiceLayerUsesOnlyThePublicHost =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.balsa.raft.service", "dev.balsa.raft.shard")
+          .resideInAnyPackage(
+              "dev.balsa.raft.service", "dev.balsa.raft.shard", "dev.balsa.raft.diagnosis")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(NODE + ".*", "dev.balsa.raft.(engine|log|tracker|membership|state)");

@@ -89,6 +89,30 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public record Replica<R, M extends StateMachine<Applied<R>>>(
       RaftNode<Applied<R>> node, M machine) {}
 
+  /**
+   * This host's copy of the catalog, which may be outdated. See {@link #localView}.
+   *
+   * @param host the host
+   * @param rows ascending by group
+   */
+  public record LocalView(RaftHost host, List<Row> rows) {
+    /**
+     * What the catalog stores for one group id.
+     *
+     * @param group the id
+     * @param info null if it has only unexpected replicas
+     * @param founding the latest that the shard has reported
+     * @param refusedVersion the application version that it has refused, or 0
+     * @param kept its unexpected replicas that wait for the operator, or for a leader
+     */
+    public record Row(
+        long group,
+        @Nullable ShardInfo info,
+        Founding founding,
+        int refusedVersion,
+        List<UnexpectedReplica> kept) {}
+  }
+
   /** Supplies the parts of a backup that this host cannot. */
   @FunctionalInterface
   public interface PartSource {
@@ -465,6 +489,11 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public CompletableFuture<ShardInfo> restore(long shard, Backup backup, Set<Long> stoppedHosts) {
     return new ShardRestore(cluster, administration, replicas, reconciler)
         .restore(shard, Objects.requireNonNull(backup, "backup"), Set.copyOf(stoppedHosts));
+  }
+
+  /** The catalog as this host has it, for a diagnosis. Needs no quorum, and does not block. */
+  public LocalView localView() {
+    return cluster.localView();
   }
 
   /** One shard, also a deleted one, by a linearizable read. */

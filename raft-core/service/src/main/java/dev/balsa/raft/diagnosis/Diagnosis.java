@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.shard.Shards;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A service's problems, as a pure function of its hosts' reports. Solve the first one, and diagnose
+ * again: a cause hides its consequences. Immutable.
+ *
+ * @param problems at most one of each kind: by severity, and then those of the catalog first
+ */
+@NullMarked
+public record Diagnosis(List<Problem> problems) {
+  /** Copies the list. */
+  public Diagnosis {
+    problems = List.copyOf(problems);
+  }
+
+  /**
+   * Diagnoses a service.
+   *
+   * @param reports of all hosts that have answered, made at about the same time
+   * @param silentHosts the ids of those that were asked in vain, as far as they are known. A member
+   *     without a report counts as silent anyway
+   */
+  public static Diagnosis of(Collection<HostReport> reports, Collection<Long> silentHosts) {
+    return merged(new ServiceRules(reports).problems(silentHosts));
+  }
+
+  /**
+   * What one host can know by itself, as for its health details. It makes no claim about other
+   * hosts, and where the remedy depends on them, the step is {@link Action#STATUS}.
+   */
+  public static Diagnosis ofHost(HostReport report) {
+    List<Problem> found = new ArrayList<>();
+    for (ReplicaReport replica : report.replicas) {
+      for (ProblemKind kind : ProblemKind.values()) {
+        if (replica.has(kind)) {
+          List<Long> group = List.of(replica.group());
+          List<Long> self = List.of(report.host());
+          Action action =
+              switch (kind) {
+                case DISK_FULL -> Action.FREE_SPACE;
+                case DISK_FAILING -> Action.CHECK_DISK;
+                case REPAIRING -> Action.WAIT;
+                default -> Action.STATUS;
+              };
+          // These two are about the other side, which this host cannot name.
+          boolean isOwn = kind != ProblemKind.TWO_FOUNDINGS && kind != ProblemKind.STALE_DIRECTORY;
+          List<Step> steps = List.of(new Step(action, group, self, 0, ""));
+          found.add(
+              new Problem(
+                  kind, group, isOwn ? self : List.of(), replica.detail(kind), steps, List.of()));
+        }
+      }
+    }
+    return merged(found);
+  }
+
+  private static Diagnosis merged(List<Problem> found) {
+    Map<ProblemKind, List<Problem>> byKind = new EnumMap<>(ProblemKind.class);
+    found.forEach(each -> byKind.computeIfAbsent(each.kind(), kind -> new ArrayList<>()).add(each));
+    return new Diagnosis(
+        byKind.values().stream()
+            .map(Problem::merge)
+            .sorted(Comparator.comparing(each -> !isCriticalForCatalog(each)))
+            .toList());
+  }
+
+  private static boolean isCriticalForCatalog(Problem problem) {
+    return problem.kind().severity() == ProblemKind.Severity.CRITICAL
+        && problem.groups().contains(Shards.CATALOG_GROUP);
+  }
+
+  /** Whether nothing needs an operator. There may be problems that end by themselves. */
+  public boolean isHealthy() {
+    return problems.stream()
+        .allMatch(problem -> problem.kind().severity() == ProblemKind.Severity.NOTICE);
+  }
+}

@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.shard.Shards;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import java.util.zip.DeflaterOutputStream;
+import java.util.zip.InflaterInputStream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What one host knows of itself, for a {@link Diagnosis}. It holds no client data.
+ *
+ * <p><b>Threads.</b> Immutable. Any thread can make one; that needs no quorum, and waits for no
+ * group.
+ */
+@NullMarked
+public final class HostReport {
+  /** The limit of an encoded report, in bytes: 3 MiB, enough for over 50,000 shards. */
+  public static final int MAX_BYTES = 3 << 20;
+
+  private static final int MAX_INFLATED_BYTES = 64 << 20;
+  private static final Codec<ReplicaReport> REPLICA = Codec.of(ReplicaReport.class);
+  private static final Codec<ShardReport> SHARD = Codec.of(ShardReport.class);
+
+  private final long host;
+  final List<ReplicaReport> replicas;
+  final List<ShardReport> shards;
+
+  /** The members of its groups to which it is connected. */
+  final List<Long> connected;
+
+  private HostReport(
+      long host, List<ReplicaReport> replicas, List<ShardReport> shards, List<Long> connected) {
+    this.host = host;
+    this.replicas = replicas;
+    this.shards = shards;
+    this.connected = connected;
+  }
+
+  private static HostReport of(
+      long host, List<ReplicaReport> replicas, List<ShardReport> shards, LongPredicate reaches) {
+    List<Long> connected =
+        replicas.stream()
+            .flatMap(replica -> replica.members().keySet().stream())
+            .distinct()
+            .filter(reaches::test)
+            .sorted()
+            .toList();
+    return new HostReport(host, replicas, shards, connected);
+  }
+
+  /** The report of a service with one group. */
+  public static HostReport of(RaftNode<?> node) {
+    return of(
+        node.self().id(), List.of(ReplicaReport.of(node, false)), List.of(), node::isReachable);
+  }
+
+  /** The report of a host without {@link Shards}. */
+  public static HostReport of(RaftHost host) {
+    return of(
+        host.self().id(), List.copyOf(running(host, false).values()), List.of(), host::isReachable);
+  }
+
+  /** The report of a host with shards, with its copy of the catalog. */
+  public static HostReport of(Shards<?, ?, ?> shards) {
+    Shards.LocalView view = shards.localView();
+    long self = view.host().self().id();
+    Map<Long, ReplicaReport> replicas = running(view.host(), true);
+    Map<Long, String> problems = shards.localProblems();
+    for (long id : shards.pendingReplicas()) {
+      replicas.putIfAbsent(id, ReplicaReport.notRunning(id, self, ""));
+    }
+    problems.forEach(
+        (id, problem) -> {
+          if (view.host().find(id).isEmpty()) {
+            replicas.put(id, ReplicaReport.notRunning(id, self, problem));
+          }
+        });
+    List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();
+    return of(self, List.copyOf(replicas.values()), rows, view.host()::isReachable);
+  }
+
+  private static Map<Long, ReplicaReport> running(RaftHost host, boolean hasShards) {
+    Map<Long, ReplicaReport> replicas = new TreeMap<>();
+    for (long id : host.runningGroups()) {
+      boolean isShard = hasShards && id < Shards.CATALOG_GROUP;
+      host.find(id).ifPresent(node -> replicas.put(id, ReplicaReport.of(node, isShard)));
+    }
+    return replicas;
+  }
+
+  /** The id of the host that made it. */
+  public long host() {
+    return host;
+  }
+
+  /**
+   * The report as at most {@link #MAX_BYTES} bytes.
+   *
+   * @throws IllegalStateException if it does not fit
+   */
+  public byte[] encode() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(new DeflaterOutputStream(bytes))) {
+      out.writeLong(host);
+      write(out, REPLICA, replicas);
+      write(out, SHARD, shards);
+      write(out, Codec.LONG, connected);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    if (bytes.size() > MAX_BYTES) {
+      throw new IllegalStateException(
+          "the report has %s bytes, and the limit is %s; use the host's metrics"
+              .formatted(bytes.size(), MAX_BYTES));
+    }
+    return bytes.toByteArray();
+  }
+
+  /**
+   * Reads what {@link #encode} wrote, and ignores the fields that a later release has appended.
+   *
+   * @throws IOException if the bytes are malformed or too many
+   */
+  public static HostReport decode(byte[] bytes) throws IOException {
+    try (InflaterInputStream inflated = new InflaterInputStream(new ByteArrayInputStream(bytes))) {
+      DataInputStream in = streamOf(inflated.readNBytes(MAX_INFLATED_BYTES));
+      return new HostReport(
+          in.readLong(), read(in, REPLICA), read(in, SHARD), read(in, Codec.LONG));
+    } catch (RuntimeException e) {
+      throw new IOException("malformed host report: " + e, e);
+    }
+  }
+
+  /** Each value has a length, so that a reader can skip what it does not know. */
+  private static <T> void write(DataOutputStream out, Codec<T> codec, List<T> values)
+      throws IOException {
+    out.writeInt(values.size());
+    for (T value : values) {
+      Codec.BYTES.write(codec.encode(value), out);
+    }
+  }
+
+  private static <T> List<T> read(DataInputStream in, Codec<T> codec) throws IOException {
+    List<T> values = new ArrayList<>();
+    for (int left = in.readInt(); left > 0; left--) {
+      values.add(codec.read(streamOf(Codec.BYTES.read(in))));
+    }
+    return values;
+  }
+
+  private static DataInputStream streamOf(byte[] bytes) {
+    return new DataInputStream(new ByteArrayInputStream(bytes));
+  }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+
+/** What a {@link Diagnosis} can find, most urgent first. Later releases may add kinds. */
+@NullMarked
+public enum ProblemKind {
+  /** Replicas of one group belong to unrelated foundings. */
+  TWO_FOUNDINGS(
+      "%2$s: founded twice, probably by accident on %1$s",
+      "Each side may acknowledge writes that the other never gets."),
+  /** A replica still leads a group that was recovered or moved elsewhere. */
+  SUPERSEDED_REPLICA(
+      "%2$s: an old copy still serves on %1$s",
+      "What the old copy acknowledges is not in the real group."),
+  /** Too few voters run. */
+  NO_QUORUM("%2$s: no quorum without %1$s", "Requests fail. Nothing is lost yet."),
+  /** Too few voters have their data, because hosts have started on empty directories. */
+  EMPTIED_HOSTS(
+      "%2$s: no quorum, because the data is missing on %1$s",
+      "Requests fail. The latest writes may be only in the missing directories."),
+  /** Voters run on older copies, and lack writes that another replica has committed. */
+  STALE_DIRECTORY(
+      "%2$s: committed writes are missing on %1$s",
+      "Acknowledged writes are not served. Keep all directories."),
+  /** No host of a shard has its data. */
+  SHARD_LOST("%2$s: no data on %1$s", "Requests fail, and all data of the shard is at risk."),
+  /** No replica can apply an entry. */
+  GROUP_HALTED("%2$s: halted on %1$s", "Requests fail. Nothing is lost."),
+  /** A repair cannot get what it needs, although the hosts run. */
+  REPAIR_BLOCKED("%2$s: a repair is blocked on %1$s", "These replicas do not serve."),
+  /** A host has no disk space. */
+  DISK_FULL("%2$s: the disk is full on %1$s", "Writes fail if a majority has no space."),
+  /** Log writes stall, snapshots fail, or a database has to reopen. */
+  DISK_FAILING("%2$s: storage is failing on %1$s", "These replicas fall behind."),
+  /** A replica cannot apply an entry that another has applied. */
+  REPLICA_HALTED("%2$s: a replica is halted on %1$s", "These replicas do not serve."),
+  /** A replica has failed, was stopped, or cannot start. */
+  REPLICA_FAILED("%2$s: a replica does not run on %1$s", "These replicas neither serve nor vote."),
+  /** A host runs, but its peers or the caller cannot reach it. */
+  HOST_UNREACHABLE("connections fail to or from %1$s", "Groups may lack a quorum."),
+  /** A move waits for a host that is down. */
+  MOVE_STUCK("%2$s: a move waits for %1$s", "The shard cannot be moved or resized."),
+  /** A host does not answer, and its groups have a quorum without it. */
+  HOST_DOWN("no answer from %1$s", "Another failure may cost a quorum."),
+  /** A state check has found a difference. */
+  REPLICAS_DIFFER("%2$s: the state differs on %1$s", "Answers depend on the replica."),
+  /** A state machine is far behind its log, or blocked. */
+  APPLY_STALLED("%2$s: the state machine is behind on %1$s", "Requests there time out."),
+  /** A group refuses new sessions and keys. */
+  SESSION_TABLE_FULL("%2$s: the session table is full", "New sessions and keys are refused."),
+  /** A shard has refused a raise of the application version. */
+  MIGRATION_REFUSED("%2$s: a migration was refused", "The shard stays at its old version."),
+  /** A host runs, but has not been added. */
+  NOT_ADMITTED("%2$s: no membership yet for %1$s", "The host serves nothing."),
+  /** A host still runs after its removal. */
+  MEMBER_REMOVED("%2$s: still running after the removal on %1$s", "Its clients are refused."),
+  /** A host stores a replica that the catalog does not expect. */
+  UNEXPECTED_REPLICA(
+      "%2$s: an unexpected replica is kept on %1$s", "It may hold writes that the shard lacks."),
+  /** A recovery has left a group with fewer than three voters, although there are more hosts. */
+  TOO_FEW_REPLICAS("%2$s: only on %1$s since a recovery", "One lost disk may lose writes."),
+  /** A group has the voters that it needs, and is electing a leader. */
+  NO_LEADER("%2$s: no leader is known on %1$s", "Requests wait."),
+  /** A replica is getting its data from its peers. */
+  REPAIRING("%2$s: a repair is in progress on %1$s", "The group has one copy fewer.");
+
+  /** How urgent a problem is. */
+  public enum Severity {
+    /** A group does not serve, or acknowledged writes are in danger. */
+    CRITICAL,
+    /** It needs an operator. */
+    WARNING,
+    /** It ends by itself. */
+    NOTICE
+  }
+
+  /** Formats the hosts and the groups. */
+  final String sentence;
+
+  final String risk;
+
+  ProblemKind(String sentence, String risk) {
+    this.sentence = sentence;
+    this.risk = risk;
+  }
+
+  /** How urgent it is. */
+  public Severity severity() {
+    if (compareTo(DISK_FULL) < 0) {
+      return Severity.CRITICAL;
+    }
+    return compareTo(NO_LEADER) < 0 ? Severity.WARNING : Severity.NOTICE;
+  }
+
+  /** The stable name, such as {@code no-quorum}. */
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.HaltedEntry;
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.spi.MachineControl;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * What a host knows of its replica of one group. Components may only be appended.
+ *
+ * @param founding none until it is committed
+ * @param members their incarnations by id; 0 if not bound
+ * @param isIntact whether its log and vote count in the group, as far as it knows
+ * @param haltedAt 0 unless it is halted
+ * @param findings details by the name of a {@link ProblemKind}
+ */
+@NullMarked
+record ReplicaReport(
+    long group,
+    long host,
+    long incarnation,
+    Founding founding,
+    int level,
+    Map<Long, Long> members,
+    List<Long> voters,
+    List<Long> outgoingVoters,
+    EntryId last,
+    long applied,
+    boolean leads,
+    boolean isIntact,
+    boolean hasState,
+    long haltedAt,
+    List<Long> odd,
+    Map<String, String> findings) {
+  private static final int MAX_DETAIL_LENGTH = 200;
+
+  /** How a blocked repair says that this replica has committed what the others lack. */
+  private static final Pattern LOST_WRITES =
+      Pattern.compile("contradicts a committed|lacks the committed|has another history");
+
+  static ReplicaReport of(RaftNode<?> node, boolean isShard) {
+    Status status = node.status();
+    Membership members = status.membership();
+    boolean isReplaced =
+        node.repairs().stream().anyMatch(repair -> repair.kind() == RepairStatus.Kind.STATE);
+    return new ReplicaReport(
+        node.group(),
+        node.self().id(),
+        node.self().incarnation(),
+        members.founding().isCommittedAt(status.hardState().commit())
+            ? members.founding()
+            : Founding.NONE,
+        members.featureLevel(),
+        members.members().stream()
+            .collect(Collectors.toMap(Member::id, each -> each.memberId().incarnation())),
+        members.members().stream().map(Member::id).filter(members.voters()::contains).toList(),
+        members.members().stream()
+            .map(Member::id)
+            .filter(members.outgoingVoters()::contains)
+            .toList(),
+        status.last(),
+        status.appliedIndex(),
+        status.role() == RoleType.LEADER,
+        !node.isWithdrawn() && !isReplaced,
+        status.last().index() > 0 && (node.isWithdrawn() || !node.isRestoring()),
+        node.haltedEntry().map(HaltedEntry::index).orElse(0L),
+        node.oddMembers(),
+        findingsOf(node, status, isShard));
+  }
+
+  /** A replica that does not run; {@code problem} is empty while it starts. */
+  static ReplicaReport notRunning(long group, long host, String problem) {
+    Map<String, String> findings =
+        problem.isEmpty() ? Map.of() : Map.of(ProblemKind.REPLICA_FAILED.toString(), line(problem));
+    return new ReplicaReport(
+        group,
+        host,
+        0,
+        Founding.NONE,
+        0,
+        Map.of(),
+        List.of(),
+        List.of(),
+        EntryId.ZERO,
+        0,
+        false,
+        false,
+        false,
+        0,
+        List.of(),
+        findings);
+  }
+
+  private static Map<String, String> findingsOf(RaftNode<?> node, Status status, boolean isShard) {
+    Findings found = new Findings(new TreeMap<>());
+    long self = node.self().id();
+    NodeState state = node.state();
+    HaltedEntry halt = node.haltedEntry().orElse(null);
+    found.add(ProblemKind.TWO_FOUNDINGS, !status.foundingConflict().isEmpty(), "");
+    found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
+    if (state == NodeState.FAILED && halt != null) {
+      // The command and the exception may show clients' data, so they are left out.
+      boolean isGroup = node.haltScope().orElse(null) == HaltedEntry.Scope.GROUP;
+      ProblemKind kind = isGroup ? ProblemKind.GROUP_HALTED : ProblemKind.REPLICA_HALTED;
+      found.add(kind, true, "at index " + halt.index());
+    } else if (state == NodeState.RUNNING) {
+      found.add(ProblemKind.DISK_FAILING, status.snapshotFailures() > 0, "snapshots fail");
+      found.add(ProblemKind.DISK_FAILING, node.isReopening(), "the database is reopening");
+      found.add(ProblemKind.DISK_FAILING, status.diskStalled(), "log writes do not complete");
+      found.add(ProblemKind.APPLY_STALLED, node.isApplyStalled(), "");
+      found.add(
+          ProblemKind.REPLICAS_DIFFER,
+          node.oddMembers().contains(self) || node.undecidedMembers().contains(self),
+          "");
+      found.add(
+          ProblemKind.SESSION_TABLE_FULL,
+          node.machineControl().filter(MachineControl::isSessionTableFull).isPresent(),
+          "");
+      found.add(ProblemKind.NOT_ADMITTED, !isShard && !status.membership().contains(self), "");
+      found.add(ProblemKind.NO_LEADER, status.leader() == 0, "");
+    }
+    // A move removes and stops a shard's replica in ordinary work.
+    found.add(ProblemKind.MEMBER_REMOVED, state == NodeState.REMOVED && !isShard, "");
+    found.add(ProblemKind.REPLICA_FAILED, state == NodeState.FAILED && halt == null, "");
+    for (RepairStatus repair : node.repairs()) {
+      boolean isBlocked = repair.phase() == RepairStatus.Phase.BLOCKED;
+      boolean hasMore = LOST_WRITES.matcher(repair.description()).find();
+      // What follows the finding is advice from one host's point of view.
+      String finding = repair.description().split("; |\\. ", 2)[0];
+      found.add(ProblemKind.STALE_DIRECTORY, isBlocked && hasMore, "");
+      found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);
+      found.add(ProblemKind.REPAIRING, !isBlocked, finding);
+    }
+    return found.byName;
+  }
+
+  private record Findings(Map<String, String> byName) {
+    void add(ProblemKind kind, boolean holds, String detail) {
+      if (holds) {
+        byName.put(kind.toString(), line(detail));
+      }
+    }
+  }
+
+  /** One bounded line that any codec can write. */
+  static String line(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_DETAIL_LENGTH))
+        .replaceAll("[\\p{Cc}\\p{Cs}]", " ");
+  }
+
+  boolean has(ProblemKind kind) {
+    return findings.containsKey(kind.toString());
+  }
+
+  String detail(ProblemKind kind) {
+    return findings.getOrDefault(kind.toString(), "");
+  }
+
+  /** Whether it is starting or has failed, so that its log may well be intact. */
+  boolean isOff() {
+    return incarnation == 0 || has(ProblemKind.REPLICA_FAILED);
+  }
+}

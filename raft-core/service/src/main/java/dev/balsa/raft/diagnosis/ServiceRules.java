@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.shard.Shards;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.NullMarked;
+
+/** Sorts the reports by group, and finds the problems of whole hosts. Used once, by one thread. */
+@NullMarked
+final class ServiceRules {
+  final List<Problem> found = new ArrayList<>();
+
+  /** The members of the catalog, or without one of any group. */
+  final Set<Long> hosts = new TreeSet<>();
+
+  final Map<Long, HostReport> reports = new TreeMap<>();
+
+  /** Whether the catalog has a leader, so that its copies are current and shards can be changed. */
+  boolean hasCatalogLeader;
+
+  private final Map<Long, List<ReplicaReport>> groups = new TreeMap<>(Problem.CATALOG_FIRST);
+  private final Map<Long, ShardReport> shards = new TreeMap<>();
+
+  ServiceRules(Collection<HostReport> all) {
+    all.forEach(report -> reports.put(report.host(), report));
+    reports
+        .values()
+        .forEach(report -> report.replicas.forEach(each -> replicasOf(each.group()).add(each)));
+  }
+
+  private List<ReplicaReport> replicasOf(long group) {
+    return groups.computeIfAbsent(group, id -> new ArrayList<>());
+  }
+
+  boolean isSharded() {
+    return groups.containsKey(Shards.CATALOG_GROUP);
+  }
+
+  boolean hasOneGroup() {
+    return groups.size() == 1;
+  }
+
+  /** Whether the host has not answered, and no host that has is connected to it. */
+  boolean isDown(long host) {
+    return !reports.containsKey(host)
+        && reports.values().stream().noneMatch(report -> report.connected.contains(host));
+  }
+
+  List<Problem> problems(Collection<Long> silentHosts) {
+    if (isSharded()) {
+      readCatalog(
+          new GroupRules(this, Shards.CATALOG_GROUP, replicasOf(Shards.CATALOG_GROUP), null));
+    }
+    List<GroupRules> all = new ArrayList<>();
+    groups.forEach(
+        (id, replicas) -> {
+          // Without its row, the shard is newer than every copy of the catalog that has answered.
+          if (!isSharded() || id >= Shards.CATALOG_GROUP || shards.containsKey(id)) {
+            all.add(new GroupRules(this, id, replicas, shards.get(id)));
+          }
+        });
+    if (!isSharded()) {
+      all.forEach(group -> hosts.addAll(group.members()));
+    }
+    if (hosts.isEmpty()) {
+      hosts.addAll(silentHosts);
+    }
+    all.forEach(GroupRules::diagnose);
+    findDownHosts(all);
+    findUnreachableHosts(all);
+    return found;
+  }
+
+  private void readCatalog(GroupRules catalog) {
+    hosts.addAll(catalog.members());
+    hasCatalogLeader = catalog.hasLeader();
+    catalog.current.stream()
+        .max(Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::applied))
+        .map(replica -> reports.get(replica.host()))
+        .ifPresent(report -> report.shards.forEach(shard -> shards.put(shard.group(), shard)));
+    shards.keySet().forEach(this::replicasOf);
+  }
+
+  private void findDownHosts(List<GroupRules> all) {
+    Set<Long> down = new TreeSet<>(hosts.stream().filter(this::isDown).toList());
+    found.stream()
+        .filter(problem -> problem.next().action() == Action.START_HOSTS)
+        .forEach(problem -> problem.hosts().forEach(down::remove));
+    if (reports.isEmpty()) {
+      add(ProblemKind.NO_QUORUM, down, "no host has answered", Action.START_HOSTS, List.of());
+    } else if (!down.isEmpty()) {
+      List<Step> retire = new ArrayList<>();
+      all.forEach(group -> retire.addAll(group.stepsToLeave(down)));
+      for (Action action :
+          isSharded() ? List.of(Action.DRAIN, Action.REMOVE) : List.of(Action.REMOVE)) {
+        down.forEach(host -> retire.add(new Step(action, List.of(), List.of(host), 0, "")));
+      }
+      add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
+    }
+  }
+
+  private void findUnreachableHosts(List<GroupRules> all) {
+    Set<Long> cutOff = new TreeSet<>();
+    all.forEach(group -> cutOff.addAll(group.cutOff()));
+    hosts.stream().filter(id -> !reports.containsKey(id) && !isDown(id)).forEach(cutOff::add);
+    if (!cutOff.isEmpty()) {
+      String detail =
+          reports.keySet().containsAll(cutOff) ? "" : "no report, but peers are connected";
+      found.removeIf(problem -> problem.kind() == ProblemKind.NO_LEADER);
+      add(ProblemKind.HOST_UNREACHABLE, cutOff, detail, Action.CONNECT_HOSTS, List.of());
+    }
+  }
+
+  private void add(ProblemKind kind, Set<Long> on, String detail, Action next, List<Step> others) {
+    List<Long> ids = List.copyOf(on);
+    List<Step> steps = List.of(new Step(next, List.of(), ids, 0, ""));
+    found.add(new Problem(kind, List.of(), ids, detail, steps, others));
+  }
+}

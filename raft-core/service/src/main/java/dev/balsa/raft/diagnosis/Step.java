@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import dev.balsa.raft.model.MemberId;
+import dev.balsa.raft.shard.Shards;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * One thing for the operator to do. Immutable.
+ *
+ * @param action what to do
+ * @param groups the groups to do it for, the catalog first
+ * @param hosts the hosts that the action names
+ * @param number the index to skip, or the version to raise to; otherwise 0
+ * @param loss what the step destroys; empty if it loses nothing
+ */
+@NullMarked
+public record Step(Action action, List<Long> groups, List<Long> hosts, long number, String loss) {
+  /** The instructions, and from {@link #STATUS} on the commands. Later releases may add some. */
+  public enum Action {
+    WAIT("wait, and look again"),
+    START_HOSTS("start %s"),
+    STOP_HOSTS("stop %s, and keep the files"),
+    RESTART_HOSTS("correct the cause in the log of %s, and restart one host at a time"),
+    CONNECT_HOSTS("check the network, addresses and certificates of %s"),
+    MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
+    EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
+    FREE_SPACE("free disk space on %s"),
+    CHECK_DISK("check the disk of %s; the log there names the fault"),
+    DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
+    FORCE("stop all hosts, run 'wal force-membership DIR' on %s, and add the others empty"),
+    RECOVER_OWN_GROUP("call RaftHost.planRecovery and recover for group %2$s"),
+    RESTORE_CLUSTER("restore a backup into a new cluster; see 'balsa-admin help restore'"),
+    STATUS("status"),
+    RECOVER("recover %2$s"),
+    RECOVER_FROM("recover %2$s --from %1$s"),
+    REINSTATE("reinstate %2$s --host %1$s"),
+    DISCARD("discard %2$s --host %1$s"),
+    RESTORE_SHARD("restore BACKUP_FILE --shard %2$s"),
+    DELETE_SHARD("delete %2$s"),
+    SKIP("skip %3$s --group %2$s"),
+    RESTART_REPLICA("restart %2$s --host %1$s"),
+    REPLACE("replace %1$s --group %2$s"),
+    CHECK("check --group %2$s"),
+    CANCEL_MOVE("cancel-move %2$s"),
+    RESIZE("resize %2$s --hosts %1$s"),
+    DRAIN("drain %s"),
+    REMOVE("remove %s"),
+    ADD("add %s PEER_ADDRESS"),
+    SET_SESSION_LIMITS("set-session-limits --group %2$s --max-sessions COUNT --max-bytes BYTES"),
+    RAISE_VERSION("raise-version %3$s");
+
+    private final String format;
+
+    Action(String format) {
+      this.format = format;
+    }
+  }
+
+  private static final int MAX_NAMED = 8;
+
+  /** Copies the lists. */
+  public Step {
+    groups = List.copyOf(groups);
+    hosts = List.copyOf(hosts);
+  }
+
+  Step losing(String what) {
+    return new Step(action, groups, hosts, number, what);
+  }
+
+  /** Whether {@link #text} is a command line. */
+  public boolean isCommand() {
+    return action.compareTo(Action.STATUS) >= 0;
+  }
+
+  /** An instruction, or a {@code balsa-admin} command. Words in capitals are to be filled in. */
+  public String text() {
+    String group = groups.size() == 1 ? idOf(groups.get(0)) : "--all";
+    if (!isCommand()) {
+      return action.format.formatted(named("host", hosts), group);
+    }
+    String ids = hosts.stream().map(MemberId::text).collect(Collectors.joining(","));
+    String without = action == Action.SKIP && !hosts.isEmpty() ? " --without " + ids : "";
+    return "balsa-admin " + action.format.formatted(ids, group, number) + without;
+  }
+
+  private static String idOf(long group) {
+    return group == Shards.CATALOG_GROUP ? "catalog" : Long.toString(group);
+  }
+
+  /** Such as "hosts 4 and 5", or "groups catalog, 1, ... and 992 more". */
+  static String named(String noun, Collection<Long> ids) {
+    List<String> names =
+        ids.stream().map(noun.equals("host") ? MemberId::text : Step::idOf).toList();
+    if (names.size() <= 1) {
+      return names.isEmpty() ? "the " + noun + "s" : noun + " " + names.get(0);
+    }
+    int first = Math.min(names.size() - 1, MAX_NAMED);
+    String last = first == names.size() - 1 ? names.get(first) : names.size() - first + " more";
+    return noun + "s " + String.join(", ", names.subList(0, first)) + " and " + last;
+  }
+
+  /** The text, with the loss in parentheses. */
+  @Override
+  public String toString() {
+    return loss.isEmpty() ? text() : text() + " (" + loss + ")";
+  }
+}
