@@ -10,6 +10,7 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.GroupTask;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.Suspension;
@@ -208,7 +209,13 @@ public final class GroupApplier<R> {
   /** Reports the applied index at once: the core does not compact what it has not heard of. */
   public void reportApplied() {
     long index = highestApplied;
-    group.post(() -> onApplied.accept(index));
+    group.post(
+        new GroupTask(group) {
+          @Override
+          public void act() {
+            onApplied.accept(index);
+          }
+        });
   }
 
   /** Null unless the machine is typed. For any thread. */

@@ -44,6 +44,8 @@ public final class GroupCore {
   /** Null until the loop has the group, whose first iteration takes what was input before. */
   private @Nullable Runnable touch;
 
+  private @Nullable Runnable onProgress;
+
   /** Whether the group's iteration has begun, and will still take a Ready. */
   private boolean isCollecting;
 
@@ -60,8 +62,12 @@ public final class GroupCore {
 
   // ---------------------------------------------------------------- for the loop
 
-  /** The loop has the group; {@code touch} is its {@link GroupHandle#touch}. */
-  public void attach(Runnable touch) {
+  /**
+   * The loop has the group. {@code touch} is its {@link GroupHandle#touch}; {@code onProgress}
+   * takes its place when entries become durable or are applied, which concerns no idle part.
+   */
+  public void attach(Runnable touch, Runnable onProgress) {
+    this.onProgress = onProgress;
     this.touch = touch;
   }
 
@@ -109,8 +115,12 @@ public final class GroupCore {
   // ---------------------------------------------------------------- inputs
 
   private RawNode input() {
-    if (!isCollecting && touch != null) {
-      touch.run();
+    return input(touch);
+  }
+
+  private RawNode input(@Nullable Runnable schedule) {
+    if (!isCollecting && schedule != null) {
+      schedule.run();
     }
     return raw;
   }
@@ -206,12 +216,12 @@ public final class GroupCore {
 
   public void onPersisted(long number) {
     isStatusOld = true;
-    input().onPersisted(number);
+    input(onProgress).onPersisted(number);
   }
 
   public void onApplied(long index) {
     isStatusOld = true;
-    input().onApplied(index);
+    input(onProgress).onApplied(index);
   }
 
   public void onFetched(FetchRequest request, List<Entry> entries) {

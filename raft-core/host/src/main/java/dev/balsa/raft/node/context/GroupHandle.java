@@ -39,6 +39,9 @@ public interface GroupHandle {
   /** Makes the group take part in an iteration. {@link GroupCore} does that for its inputs. */
   void touch();
 
+  /** Has the next iteration call all parts. {@link #touch} and posted actions do that as well. */
+  default void subscribeParts() {}
+
   /** The loop's time in ticks, this iteration's tick included. */
   long ticks();
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * One feature of a running group. The group's loop holds its parts in a fixed order and calls each
- * method on all of them. An iteration in which the group takes part runs as follows:
+ * method on those that are subscribed. An iteration in which the group takes part runs as follows:
  *
  * <pre>
  * beforeInputs
@@ -21,6 +21,11 @@ import org.jspecify.annotations.NullMarked;
  * afterIteration
  * </pre>
  *
+ * <p>While a group only replicates commands, the loop unsubscribes each part that {@linkplain
+ * #hasWork has no work}. Any other message, request, posted action or change of role or
+ * configuration subscribes all parts before they would see it, and so does the next tick. An idle
+ * part thus misses only plain replication, and gets the latest status within one tick.
+ *
  * <p>An exception fails the group, and no other.
  *
  * <p><b>Threads.</b> Called by the group's loop; must not block. Times are in ticks.
@@ -32,6 +37,17 @@ public interface GroupPart {
 
   /** The due tick of a part that needs every tick. */
   long EACH_TICK = -1;
+
+  /**
+   * Whether this part must see every iteration now, also those that only forward, append,
+   * acknowledge, commit or apply commands. A part that only waits for {@link #dueTick} need not.
+   *
+   * <p>It must depend only on state of the loop's thread. With assertions enabled, the group fails
+   * if it becomes true while the part is unsubscribed; {@link GroupHandle#touch} prevents that.
+   */
+  default boolean hasWork() {
+    return false;
+  }
 
   default void beforeInputs() {}
 
@@ -47,7 +63,7 @@ public interface GroupPart {
 
   /**
    * The tick at which {@link #onTick} must be called even if nothing happens. It is read in each
-   * iteration of the group; after making it earlier at another time, call {@link
+   * iteration that calls this part; after making it earlier at another time, call {@link
    * GroupHandle#touch}.
    */
   default long dueTick() {

@@ -33,6 +33,7 @@ public abstract class GroupTask extends Task {
     return new GroupTask(group) {
       @Override
       public void act() {
+        group.subscribeParts();
         action.run();
       }
     };

@@ -97,6 +97,11 @@ public final class ApplyLag implements GroupPart {
   // ---------------------------------------------------------------- this replica
 
   @Override
+  public boolean hasWork() {
+    return isInRound() || isBehind() || isReported || isStalled || question != null;
+  }
+
+  @Override
   public void onStatus(Status next) {
     if (next.appliedIndex() >= roundIndex) {
       lastRoundTicks = isInRound() ? group.ticks() - roundStart : 0;

@@ -110,6 +110,11 @@ public final class FirstRaise implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return isWaiting;
+  }
+
+  @Override
   public void beforeTick() {
     isWaiting = holdsCommands() && step != Step.PROPOSED;
     if (!isWaiting) {

@@ -34,12 +34,19 @@ public final class LevelRecorder implements GroupPart {
   private long appendedTerm;
   private int appendedLevel;
   private boolean isDue;
+  private boolean leads;
 
   public LevelRecorder(GroupCore core, MachineControl.Settings settings, Runnable wake) {
     this.core = core;
     this.settings = settings;
     this.wake = wake;
     core.beforeProposal(this::appendIfMissing);
+  }
+
+  /** A leader checks each forwarded command. */
+  @Override
+  public boolean hasWork() {
+    return leads;
   }
 
   @Override
@@ -52,6 +59,7 @@ public final class LevelRecorder implements GroupPart {
 
   @Override
   public void onStatus(Status status) {
+    leads = status.role() == RoleType.LEADER;
     // An entry that is not applied yet may be the one that records the level.
     isDue = status.appliedIndex() == status.last().index() && isMissing(status);
   }

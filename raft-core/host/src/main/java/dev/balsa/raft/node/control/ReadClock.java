@@ -96,6 +96,12 @@ public final class ReadClock implements GroupPart {
     isWaiting = !hasFloor && sampleTick < waitEndsAt && !core.isStateLost();
   }
 
+  /** Any applied command may advance the time that reads see. */
+  @Override
+  public boolean hasWork() {
+    return true;
+  }
+
   @Override
   public void onStatus(Status status) {
     own.observe();

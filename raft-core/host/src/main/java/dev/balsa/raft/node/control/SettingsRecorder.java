@@ -156,6 +156,12 @@ public final class SettingsRecorder implements GroupPart {
     return new Refusal(Refusal.Reason.TRANSFERRING, context.identity.member().id());
   }
 
+  /** A leader checks each forwarded command. */
+  @Override
+  public boolean hasWork() {
+    return leads || holdsOwn || !held.isEmpty();
+  }
+
   @Override
   public boolean intercept(Message message) {
     if (!(message instanceof Propose forwarded) || (held.isEmpty() && !mustHold())) {

@@ -96,6 +96,12 @@ public final class TimeStamper implements GroupPart {
     core.beforeProposal(this::beforeProposal);
   }
 
+  /** Any command may need a time stamp before it, or set a deadline. */
+  @Override
+  public boolean hasWork() {
+    return true;
+  }
+
   /**
    * Shows each leader this member's time. A member that has just started knows nothing of the idle
    * time before, so if its wall clock is slow it needs a fresh time entry.

@@ -28,6 +28,11 @@ public final class VersionSnapshot implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return stored < control.supportedVersion();
+  }
+
+  @Override
   public void beforeTick() {
     if (control.version() > stored) {
       stored = control.version();

@@ -10,7 +10,6 @@ import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.reconfig.FoundingLevel;
 import dev.balsa.raft.spi.MachineControl;
-import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -52,14 +51,17 @@ final class HostGauges {
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
     meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
     meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
-    meters.groupsApplyStalled.readFrom(running(groups, GroupLoop::isApplyStalled));
-    meters.groupsLaggingMembers.readFrom(running(groups, GroupLoop::outrunsMember));
-    meters.groupsDiverged.readFrom(running(groups, group -> group.findings().hasDifference()));
-    meters.groupsOdd.readFrom(running(groups, group -> group.findings().odd().contains(self)));
+    meters.groupsApplyStalled.readFrom(running(groups, group -> group.features().lag.isStalled()));
+    meters.groupsLaggingMembers.readFrom(
+        running(groups, group -> group.features().outrunsMember()));
+    meters.groupsDiverged.readFrom(
+        running(groups, group -> group.features().findings().hasDifference()));
+    meters.groupsOdd.readFrom(
+        running(groups, group -> group.features().findings().odd().contains(self)));
     meters.oddMember.readFrom(
         () ->
             groups.all().stream()
-                .flatMap(group -> group.findings().odd().stream())
+                .flatMap(group -> group.features().findings().odd().stream())
                 .min(Long::compareUnsigned)
                 .orElse(0L));
     meters.requestsPending.readFrom(context.gate::count);
@@ -75,9 +77,11 @@ final class HostGauges {
     return () ->
         groups.all().stream()
             .filter(group -> !group.isOut())
-            .map(GroupLoop::machineControl)
-            .filter(Objects::nonNull)
-            .mapToLong(value)
+            .mapToLong(
+                group -> {
+                  MachineControl control = group.features().control;
+                  return control == null ? 0 : value.applyAsLong(control);
+                })
             .sum();
   }
 

@@ -280,7 +280,7 @@ public final class RecoveryService {
           ReplicaReport.ofStopped(
               self, status.membership(), status.last(), status.hardState(), "it has failed"));
     } else if (group != null) {
-      group.post(() -> reply.accept(carryOut(order, group.recovery())));
+      group.post(() -> reply.accept(carryOut(order, group.features().recovery)));
     } else if (!context.state.stopping) {
       try {
         reply.accept(ReplicaReport.ofStored(self, context.storage.recover(id)));

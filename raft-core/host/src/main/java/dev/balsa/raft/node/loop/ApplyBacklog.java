@@ -64,6 +64,11 @@ final class ApplyBacklog implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return !pieces.isEmpty() || resumeAt != Long.MAX_VALUE || lag.isBehind();
+  }
+
+  @Override
   public boolean intercept(Message message) {
     if (!(message instanceof AppendEntries || message instanceof InstallSnapshot)) {
       return false;

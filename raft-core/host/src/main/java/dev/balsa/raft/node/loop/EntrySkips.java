@@ -169,6 +169,11 @@ public final class EntrySkips implements GroupPart {
   // ---------------------------------------------------------------- while halted
 
   @Override
+  public boolean hasWork() {
+    return halted != null || call != null || wasAnnounced || snapshotDue != 0;
+  }
+
+  @Override
   public long dueTick() {
     return halted != null || call != null ? EACH_TICK : NEVER;
   }
@@ -176,7 +181,7 @@ public final class EntrySkips implements GroupPart {
   @Override
   public void beforeTick() {
     Suspension.Halt halt = suspension.anyHalt();
-    if (halt == null && halted == null && call == null && !wasAnnounced && snapshotDue == 0) {
+    if (halt == null && !hasWork()) {
       return;
     }
     Status status = core.status();

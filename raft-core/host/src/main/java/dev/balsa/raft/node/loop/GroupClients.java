@@ -111,6 +111,11 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
         && checks.isIdle();
   }
 
+  @Override
+  public boolean hasWork() {
+    return !checks.isIdle();
+  }
+
   /** The tick at which somebody's time may be over; never too late, and too early at times. */
   @Override
   public long dueTick() {
@@ -297,6 +302,10 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   @Override
   public void onMessage(Message message) {
     checks.onMessage(message);
+  }
+
+  /** The core has received this message, which may show that the link to the leader works. */
+  void onHeard(Message message) {
     if (link == null || message.from() != followed) {
       return;
     }

@@ -78,6 +78,11 @@ public final class GroupLeases implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return isChangeDue;
+  }
+
+  @Override
   public void onStatus(Status status) {
     Membership membership = status.membership();
     // A new group's feature level is decided when its founders are bound.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.loop;
 
+import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
@@ -11,44 +12,17 @@ import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.apply.GroupApplier;
-import dev.balsa.raft.node.apply.ParkedReads;
-import dev.balsa.raft.node.check.OddReplicas;
-import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
-import dev.balsa.raft.node.control.ApplyLag;
-import dev.balsa.raft.node.control.FirstRaise;
-import dev.balsa.raft.node.control.LevelRecorder;
-import dev.balsa.raft.node.control.MemberPolls;
-import dev.balsa.raft.node.control.MemberQueries;
-import dev.balsa.raft.node.control.MigrationPolls;
-import dev.balsa.raft.node.control.ReadClock;
-import dev.balsa.raft.node.control.SettingsRecorder;
-import dev.balsa.raft.node.control.ShapeChecks;
-import dev.balsa.raft.node.control.TimeStamper;
-import dev.balsa.raft.node.control.VersionSnapshot;
 import dev.balsa.raft.node.durable.CheckpointServer;
-import dev.balsa.raft.node.leadership.LeaderPin;
-import dev.balsa.raft.node.leadership.LeaderPlacement;
-import dev.balsa.raft.node.leadership.LeaderTerm;
 import dev.balsa.raft.node.peers.GroupAccess;
 import dev.balsa.raft.node.peers.GroupSleep;
-import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.peers.PeerGroup;
-import dev.balsa.raft.node.peers.PeerUpdates;
-import dev.balsa.raft.node.reconfig.FounderQueries;
-import dev.balsa.raft.node.reconfig.FoundingLevel;
-import dev.balsa.raft.node.reconfig.GroupFounding;
-import dev.balsa.raft.node.reconfig.GroupReplacement;
-import dev.balsa.raft.node.reconfig.NewGroupCheck;
-import dev.balsa.raft.node.reconfig.SelfRemoval;
-import dev.balsa.raft.node.reconfig.WaitReport;
-import dev.balsa.raft.node.repair.GroupRepair;
-import dev.balsa.raft.node.repair.LogTailCheck;
+import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Read;
 import dev.balsa.raft.node.request.ReplaceAsk;
 import dev.balsa.raft.node.request.Request;
@@ -57,14 +31,6 @@ import dev.balsa.raft.node.sched.Signal;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.sched.TaskQueue;
 import dev.balsa.raft.node.sched.TickWheel;
-import dev.balsa.raft.node.snapshot.GroupCaptures;
-import dev.balsa.raft.node.snapshot.GroupSnapshots;
-import dev.balsa.raft.node.snapshot.SnapshotInstall;
-import dev.balsa.raft.node.storage.ColdReads;
-import dev.balsa.raft.node.storage.Retries;
-import dev.balsa.raft.spi.CheckControl;
-import dev.balsa.raft.spi.EntrySkipper;
-import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -74,7 +40,7 @@ import java.util.function.Consumer;
  *
  * <p>In a turn it takes what waits for it, up to a bound, so that a busy group does not hold up the
  * others; what is left makes it take part in the next turn. A group to which nothing happens takes
- * part in none.
+ * part in none. {@link GroupFeatures} builds the parts.
  *
  * <p><b>Threads.</b> Its loop's alone, but for {@link #status}, {@link #post} and what is final.
  *
@@ -84,48 +50,21 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** How much of each kind a group takes in one turn. */
   private static final int MAX_PER_TURN = 1_024;
 
-  private interface FinishStep {
-    void run(GroupLoop<?> group, Ready now);
-  }
-
-  /**
-   * The steps of {@link #finish}. The JIT compiler does not inline a call with this many targets,
-   * so a rare branch makes it recompile one step instead of all.
-   */
-  private static final FinishStep[] FINISH_STEPS = {
-    GroupLoop::publishStatus, GroupLoop::carryOut, (group, now) -> group.endIteration()
-  };
-
   private final HostContext context;
   private final HostLoop host;
   private final GroupHealth health;
   private final GroupCore core;
   private final GroupApplier<R> applier;
   private final GroupClock clock;
+  private final GroupFeatures<R> features;
   private final GroupSleep sleep;
   private final GroupClients<R> clients;
-  private final GroupSnapshots snapshots;
-  private final GroupRepair repair;
-  private final StateReplacement stateReplacement;
-  private final GroupRecovery recovery;
-  private final GroupCaptures captures;
   private final ReadyWork<R> work;
-  private final SelfRemoval self;
   private final GroupStatus status;
-  private final GroupEventLog events;
   private final GroupAccess access;
-  private final LeaderTerm leaderTerm;
-  private final ApplyLag lag;
-  private final GroupLeases leases;
-  private final MemberPolls polls;
-  private final MigrationPolls migrationPolls;
-  private final EntrySkips skips;
-  private final StateChecks checks;
-  private final OddReplicas odd;
-  private final LeaderPlacement placement;
   private final GroupGates gates;
-  private final ElectionPacer.Ticket firstElection;
   private final PartTable parts;
+  private final long sleepPart;
   private final TaskQueue messages = new TaskQueue();
   private final RequestInbox requests;
   private final Consumer<Request<?>> requestHandler;
@@ -138,8 +77,14 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** Its index in its loop's list of groups. */
   int position;
 
-  /** Whether this iteration has published the status. */
-  private boolean isStatusDue;
+  /** The end of the log, with the appends that this iteration has received. */
+  private long lastIndex;
+
+  /** The tick at which the idle parts are called again; {@code NEVER} if they are up to date. */
+  private long resubscribeAt = GroupPart.NEVER;
+
+  /** Whether this iteration has seen anything but plain replication. */
+  private boolean isEventful;
 
   private boolean isActive;
   private volatile boolean isStopped;
@@ -157,145 +102,22 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     this.health = health;
     this.core = core;
     this.applier = applier;
-    PeerDirectory peers = host.peers();
-    GroupReplacement replacement =
-        new GroupReplacement(context, this, core, peers, log, gate::onLoss);
     this.clock = new GroupClock(context, host, core);
-    this.snapshots = new GroupSnapshots(context, this, core, applier, host.log());
-    this.status = new GroupStatus(core, snapshots::allFailures);
-    MachineControl control = applier.control();
-    CheckControl checked = control == null ? null : control.checks().orElse(null);
-    this.odd = new OddReplicas(context, this, core, status::last, checked);
-    snapshots.supply().allowWhile(odd::maySupply);
-    SnapshotInstall install = new SnapshotInstall(context, this, core, applier, snapshots);
-    Retries retries = new Retries(context, this);
-    this.repair =
-        new GroupRepair(context, this, core, snapshots, install, host.log(), peers.reports());
-    this.self = new SelfRemoval(context, this, core, log);
-    this.events = new GroupEventLog(status.last(), () -> core.firstCorruptIndex() != 0);
-    LeaderPin pin = new LeaderPin(context, this, core);
-    GroupParts<R> shared = new GroupParts<>(this, core, applier, snapshots, self, pin, events);
-    MemberQueries queries = new MemberQueries(context, core);
-    this.lag = new ApplyLag(context, this, core, queries);
-    this.clients =
-        new GroupClients<>(
-            context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget);
-    this.sleep =
-        new GroupSleep(context, this, core, clock, host.hostLinks(), clients::isProbeAnswer);
-    ColdReads coldReads = new ColdReads(context, this, core, retries, this::checkEntries);
-    this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, this);
-    this.firstElection = host.pacer().new Ticket(this, core, clock);
-    this.leaderTerm = new LeaderTerm(this, context.listener, applier::commit);
-    this.placement =
-        new LeaderPlacement(
-            context,
-            this,
-            core,
-            clients,
-            host.balancer(),
-            pin,
-            lag,
-            leaderTerm,
-            snapshots::cannotServe);
-    this.polls = control == null ? null : new MemberPolls(context, core, control);
-    ReadClock readClock =
-        polls == null || !control.usesTime() ? null : new ReadClock(context, this, core, polls);
-    if (readClock != null) {
-      applier.setReadClock(readClock::read);
-    }
-    MachineControl.Settings settings =
-        control == null ? null : control.settingsControl().orElse(null);
-    ShapeChecks shapes = settings == null ? null : new ShapeChecks(this, core, queries, settings);
-    boolean mayMigrate = control != null && control.migrationControl().isPresent();
-    this.migrationPolls = mayMigrate ? new MigrationPolls(context, queries, control) : null;
-    FirstRaise firstRaise =
-        mayMigrate
-            ? new FirstRaise(context, this, core, migrationPolls, control, sleep::onActivity)
-            : null;
-    SettingsRecorder.Hooks hooks =
-        new SettingsRecorder.Hooks(
-            sleep::onActivity, clients::releaseProposals, this::deliver, firstRaise);
-    this.stateReplacement =
-        new StateReplacement(context, this, core, queries, snapshots, repair.state());
-    this.recovery = new GroupRecovery(context, this, core, snapshots, odd, sleep::onActivity);
-    this.captures = new GroupCaptures(context, this, core, snapshots, control);
     Signal signal = new Signal(host.signals(), this::onRequests);
     this.requests = new RequestInbox(host.openFutures(), signal::raise);
-    this.leases = new GroupLeases(context, shared, clients, sleep, requests);
-    this.checks =
-        checked == null ? null : new StateChecks(context, this, core, queries, requests, checked);
-    SuspensionWatch suspension =
-        new SuspensionWatch(context, this, core, status::last, leaderTerm, this::checkEntries);
-    EntrySkipper skipper = applier.skipper();
-    this.skips =
-        skipper == null
-            ? null
-            : new EntrySkips(context, shared, skipper, queries, suspension, sleep::onActivity);
-    placement.avoid(odd::isOdd);
-    placement.leaveWhile(
-        () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
-    // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
-    this.parts =
-        new PartTable(
-            new GroupFounding(context, peers, core, health.id()),
-            retries,
-            new LogTailCheck(context, this, core, this::deliver),
-            repair,
-            snapshots.trimmer(),
-            snapshots.trimmer().catchUps(),
-            install,
-            snapshots.checkpoints(),
-            snapshots.supply(),
-            snapshots,
-            polls,
-            queries,
-            lag,
-            new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
-            suspension,
-            skips,
-            stateReplacement,
-            recovery,
-            checks,
-            odd,
-            sleep,
-            shapes,
-            firstRaise,
-            settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
-            settings == null
-                ? null
-                : new SettingsRecorder(context, this, core, queries, shapes, control, hooks),
-            control == null || !control.usesTime()
-                ? null
-                : new TimeStamper(
-                    context, this, core, polls, sleep::onActivity, clients::releaseProposals),
-            readClock,
-            control == null || control.supportedVersion() == 1
-                ? null
-                : new VersionSnapshot(control, snapshots::onAsk),
-            firstElection,
-            self,
-            events,
-            new PeerUpdates(peers),
-            clients,
-            new FounderQueries(context, peers, core),
-            new NewGroupCheck(context, peers, core, health.id()),
-            replacement,
-            pin,
-            new WaitReport(context, this, core, gate.warnings()),
-            placement,
-            new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
-            new ParkedReads(context, this, core, applier),
-            applier.idleCommits(),
-            leases,
-            leaderTerm);
+    this.features = new GroupFeatures<>(context, this, gate, core, clock, applier, log);
+    this.sleep = features.sleep;
+    this.clients = features.clients;
+    this.work = features.work;
+    this.status = features.status;
+    this.parts = features.parts;
+    this.sleepPart = parts.setOf(sleep);
     this.requestHandler = this::onRequest;
 
     this.access = new GroupAccess(status::last, context.options.checkQuorum());
     this.gates = new GroupGates(context, gate.share());
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
     health.stateFence().onDiscarded(() -> post(this::onFinding));
-    applier.reportTo(this, work::onApplied);
-    applier.recoverWith(suspension, status.last().membership().founding());
   }
 
   public HostLoop host() {
@@ -316,84 +138,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     return requests;
   }
 
-  /** Null unless the state machine is typed. */
-  public MemberPolls polls() {
-    return polls;
-  }
-
-  /** Null unless the state machine is typed. */
-  public MigrationPolls migrationPolls() {
-    return migrationPolls;
-  }
-
-  /** Null unless the state machine is typed. */
-  public MachineControl machineControl() {
-    return polls == null ? null : polls.control();
-  }
-
-  /** Null unless the state machine is typed. */
-  public StateChecks checks() {
-    return checks;
-  }
-
-  /** For any thread. */
-  public OddReplicas oddReplicas() {
-    return odd;
+  public GroupFeatures<R> features() {
+    return features;
   }
 
   @Override
   public void requireStateToSupply() throws IOException {
-    odd.requireNotOdd();
-  }
-
-  /** What state checks have found. For any thread. */
-  public CheckControl.Findings findings() {
-    return checks == null ? CheckControl.Findings.NONE : checks.findings(membership());
-  }
-
-  /** Null unless the state machine is typed. */
-  public EntrySkips skips() {
-    return skips;
-  }
-
-  /** For any thread. */
-  public GroupCaptures captures() {
-    return captures;
-  }
-
-  public GroupRecovery recovery() {
-    return recovery;
-  }
-
-  public GroupLeases leases() {
-    return leases;
-  }
-
-  /** For any thread. */
-  public boolean isApplyStalled() {
-    return lag.isStalled();
-  }
-
-  /** Whether this member leads, and another cannot catch up. For any thread. */
-  public boolean outrunsMember() {
-    return snapshots.trimmer().catchUps().isFailing();
-  }
-
-  private long anyTarget() {
-    return placement.anyTarget();
-  }
-
-  public LeaderTerm leaderTerm() {
-    return leaderTerm;
+    features.odd.requireNotOdd();
   }
 
   @Override
   public CheckpointServer checkpoints() {
-    return snapshots.checkpoints();
-  }
-
-  GroupSnapshots snapshots() {
-    return snapshots;
+    return features.snapshots.checkpoints();
   }
 
   /**
@@ -424,13 +180,13 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** How this member stands in the group. For any thread. */
   public NodeState state() {
     NodeState state = health.state();
-    return state == NodeState.RUNNING && self.isRemoved() ? NodeState.REMOVED : state;
+    return state == NodeState.RUNNING && features.self.isRemoved() ? NodeState.REMOVED : state;
   }
 
   /** Whether this member knows of its removal, also after a failure. For any thread. */
   @Override
   public boolean isRemoved() {
-    return self.isRemoved();
+    return features.self.isRemoved();
   }
 
   @Override
@@ -460,11 +216,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** The loop has it now: its first turn names the peers. */
   void begun() {
     clock.start();
-    core.attach(this::touch);
-    events.onStarted();
+    core.attach(this::touch, this::onProgress);
+    features.events.onStarted();
     host.peers().onStarted(id(), status.last().membership());
     touch();
-    firstElection.start(sleep.isEnabled());
+    features.firstElection.start(sleep.isEnabled());
   }
 
   /** All groups are there: each has its share of what they may keep in memory. */
@@ -478,6 +234,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   @Override
   public void touch() {
+    subscribeParts();
+    onProgress();
+  }
+
+  @Override
+  public void subscribeParts() {
+    isEventful = true;
+    parts.subscribeAll();
+  }
+
+  /** Entries have become durable or have been applied. */
+  private void onProgress() {
     takePart();
     catchUp();
   }
@@ -522,12 +290,15 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   }
 
   private void onRequest(Request<?> request) {
+    if (!(request instanceof Proposal)) {
+      subscribeParts();
+    }
     if (!isOut() && !(request instanceof Read<?> read && read.isLocal)) {
-      firstElection.bypass();
+      features.firstElection.bypass();
       sleep.onActivity();
     }
     if (request instanceof ReplaceAsk ask) {
-      stateReplacement.onAsk(ask);
+      features.stateReplacement.onAsk(ask);
     } else {
       clients.onRequest(request);
     }
@@ -546,23 +317,26 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     }
   }
 
-  private void deliver(Message message) {
-    for (GroupPart part : parts.intercept) {
-      if (part.intercept(message)) {
-        return;
-      }
+  void deliver(Message message) {
+    if (!Replication.isPlain(message, status.last(), lastIndex)) {
+      subscribeParts();
+    } else if (message instanceof AppendEntries append) {
+      lastIndex += append.entries().size();
     }
-    core.step(message);
-    for (GroupPart part : parts.onMessage) {
-      part.onMessage(message);
+    if (!parts.intercept(message)) {
+      core.step(message);
+      parts.onMessage(message);
+      clients.onHeard(message);
     }
   }
 
   /** Only the core may see it: the other parts would take its terms and indexes for this log's. */
   private void onOtherFounding(Message message) {
+    subscribeParts();
     core.step(message);
     core.invalidateStatus();
-    if (!recovery.onOtherFounding(message.route().founding()) && message.route().isFounded()) {
+    if (!features.recovery.onOtherFounding(message.route().founding())
+        && message.route().isFounded()) {
       host.peers().conflicts().onMessage(this, message.route());
     }
   }
@@ -575,18 +349,18 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   @Override
   public void checkSnapshot(long index, boolean readsAll) {
-    post(() -> repair.checkSnapshot(index, readsAll));
+    post(() -> features.repair.checkSnapshot(index, readsAll));
   }
 
   @Override
   public void onSnapshotUnreadable(long index) {
-    post(() -> snapshots.onSendFailed(index));
+    post(() -> features.snapshots.onSendFailed(index));
     checkSnapshot(index, true);
   }
 
   @Override
   public void checkEntries() {
-    post(repair::checkEntries);
+    post(features.repair::checkEntries);
   }
 
   void onUnreachable(long peer) {
@@ -598,7 +372,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   /** This peer's process has ended. */
   void onGone(long peer) {
     if (peer == soft.leader()) {
-      events.onLeaderGone();
+      features.events.onLeaderGone();
       sleep.onActivity();
       core.hastenElection();
     }
@@ -607,7 +381,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   void onStorageFull(boolean full) {
     sleep.onActivity();
     core.storageFull(full);
-    snapshots.onStorageFull(full);
+    features.snapshots.onStorageFull(full);
   }
 
   /** It may be due: takes part in this turn if it is, else waits on. */
@@ -621,14 +395,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   }
 
   private long dueTick() {
-    return Math.min(clock.dueTick(), partsDueTick());
+    return Math.min(resubscribeAt, Math.min(clock.dueTick(), partsDueTick()));
   }
 
   private long partsDueTick() {
-    long due = GroupPart.NEVER;
-    for (GroupPart part : parts.dueTick) {
-      due = Math.min(due, part.dueTick());
-    }
+    long due = parts.dueTick();
     return due == GroupPart.EACH_TICK ? host.ticksBefore() + 1 : due;
   }
 
@@ -637,7 +408,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     touch();
     requests.drain(requestHandler, Integer.MAX_VALUE);
     if (isLeader()) {
-      placement.handOver("it is shutting down");
+      features.placement.handOver("it is shutting down");
     }
   }
 
@@ -652,10 +423,16 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     isActive = false;
     catchUp();
     core.collect();
+    if (host.ticks() >= resubscribeAt) {
+      parts.subscribeAll();
+    }
+    if (parts.areAllSubscribed()) {
+      resubscribeAt = GroupPart.NEVER;
+    }
+    isEventful = false;
+    lastIndex = status.last().last().index();
     if (!isOut()) {
-      for (GroupPart part : parts.beforeInputs) {
-        part.beforeInputs();
-      }
+      parts.beforeInputs();
     }
     messages.run(MAX_PER_TURN);
     if (requests.drain(requestHandler, MAX_PER_TURN) > 0) {
@@ -667,16 +444,21 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     if (isOut()) {
       return 0;
     }
-    for (GroupPart part : parts.beforeTick) {
-      part.beforeTick();
-    }
+    parts.beforeTick();
     passTime();
     clients.flush();
     core.observe(context.clock);
     ready = core.takeReady();
-    leases.publish();
+    if (ready != null && !Replication.isPlain(ready)) {
+      subscribeParts();
+    }
+    features.leases.publish();
     int sent = work.sendEarly(ready);
-    sent += sleep.advance(ready, clients.isIdle() && repair.isIdle());
+    return parts.isSubscribed(sleepPart) ? sent + advanceSleep() : sent;
+  }
+
+  private int advanceSleep() {
+    int sent = sleep.advance(ready, clients.isIdle() && features.repair.isIdle());
     if (sleep.isAsleep()) {
       // No later iteration may come to refresh it.
       core.invalidateStatus();
@@ -687,10 +469,9 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   private void passTime() {
     boolean isDropped = !messages.isEmpty() && clock.maybeDropTick();
     if (!isDropped && (clock.isDue() || partsDueTick() <= host.ticks())) {
+      subscribeParts();
       clock.tellAll();
-      for (GroupPart part : parts.all) {
-        part.onTick(host.ticks());
-      }
+      parts.onTick(host.ticks());
     }
   }
 
@@ -702,59 +483,48 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       clients.tellEndings();
       return;
     }
-    for (FinishStep step : FINISH_STEPS) {
-      step.run(this, now);
-    }
-  }
-
-  private void publishStatus(Ready now) {
     // Before listeners and futures hear of this turn: they may ask for the status at once.
-    isStatusDue = status.maybePublish(now != null);
-    if (isStatusDue) {
-      events.logChanges(status.last());
+    boolean isStatusNew = status.maybePublish(now != null);
+    if (isStatusNew && parts.areAllSubscribed()) {
+      features.events.logChanges(status.last());
     }
+    if (now != null) {
+      carryOut(now);
+    }
+    parts.onStatus(status.last(), isStatusNew);
+    parts.afterIteration();
+    clients.tellEndings();
+    if (!isEventful && (!parts.areAllSubscribed() || Replication.movesEntries(now))) {
+      parts.unsubscribeIdle();
+      resubscribeAt = host.ticks() + 1;
+    }
+    assert parts.checkUnsubscribedAreIdle();
+    host.wakeAt(this, parts.areAllSubscribed() ? dueTick() : resubscribeAt);
   }
 
   private void carryOut(Ready now) {
-    if (now != null) {
-      work.carryOut(now);
-      if (!now.reads().isEmpty()) {
-        lag.onReads();
-      }
-      leaderTerm.onCommitted(status.last(), now.committed());
+    work.carryOut(now);
+    if (!now.reads().isEmpty()) {
+      features.lag.onReads();
     }
-  }
-
-  private void endIteration() {
-    if (isStatusDue) {
-      for (GroupPart part : parts.onStatus) {
-        part.onStatus(status.last());
-      }
-    }
-    for (GroupPart part : parts.afterIteration) {
-      part.afterIteration();
-    }
-    clients.tellEndings();
-    host.wakeAt(this, dueTick());
+    features.leaderTerm.onCommitted(status.last(), now.committed());
   }
 
   @Override
   public void send(Message message) {
-    for (GroupPart part : parts.takeOutgoing) {
-      if (part.takeOutgoing(message)) {
-        return;
-      }
+    if (!Replication.isPlain(message)) {
+      subscribeParts();
     }
-    context.transport.send(id(), message);
+    if (!parts.takeOutgoing(message)) {
+      context.transport.send(id(), message);
+    }
   }
 
   @Override
   public void onSoftState(SoftState state) {
     SoftState before = soft;
     soft = state;
-    for (GroupPart part : parts.all) {
-      part.onSoftState(before, state);
-    }
+    parts.onSoftState(before, state);
     context.listener.onSoftState(id(), core.status().hardState().term(), state);
   }
 
@@ -762,10 +532,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   /** Ends, on {@code callbacks}, what a stuck loop or apply worker never would. For any thread. */
   public void abort(Executor callbacks) {
-    leaderTerm.abort(callbacks);
-    leases.abort(callbacks);
-    if (checks != null) {
-      checks.abort(callbacks);
+    features.leaderTerm.abort(callbacks);
+    features.leases.abort(callbacks);
+    if (features.checks != null) {
+      features.checks.abort(callbacks);
     }
     host.delays().abort(health, callbacks);
     requests.refuseAll(callbacks);
@@ -787,9 +557,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     host.delays().stop(health);
     messages.run(Integer.MAX_VALUE);
     requests.drain(requestHandler, Integer.MAX_VALUE);
-    for (int i = parts.all.length - 1; i >= 0; i--) {
-      parts.all[i].stop();
-    }
+    parts.stop();
     Refusal refusal = new Refusal(Refusal.Reason.STOPPED, 0);
     applies().add(Task.of(() -> applier.stop(refusal)));
   }
@@ -802,6 +570,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     health.uncount();
     gates.release();
     context.repairs.forget(id());
-    snapshots.release();
+    features.snapshots.release();
   }
 }

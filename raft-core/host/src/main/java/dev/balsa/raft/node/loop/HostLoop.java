@@ -208,7 +208,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
       group.onStorageFull(true);
     }
     if (isSpaceLow) {
-      group.snapshots().onSpaceLow(true);
+      group.features().snapshots.onSpaceLow(true);
     }
   }
 
@@ -272,26 +272,23 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   @Override
   public void onSpaceLow(boolean low) {
     isSpaceLow = low;
-    tellGroups(group -> group.snapshots().onSpaceLow(low));
+    tellGroups(group -> group.features().snapshots.onSpaceLow(low));
   }
 
   @Override
   public void onBudgetExceeded() {
-    tellGroups(group -> group.snapshots().onBudgetExceeded());
+    tellGroups(group -> group.features().snapshots.onBudgetExceeded());
   }
 
   @Override
   public void onDirectoryChanged() {
-    if (context.directory.hasFinding()) {
-      tellGroups(GroupLoop::onFinding);
-    } else if (context.directory.withdrawals().hasAny()) {
-      tellGroups(
-          group -> {
-            if (context.directory.hasFinding(group.id())) {
-              group.onFinding();
-            }
-          });
-    }
+    // Also without a finding: the task subscribes the parts that follow the directory's state.
+    tellGroups(
+        group -> {
+          if (context.directory.hasFinding(group.id())) {
+            group.onFinding();
+          }
+        });
   }
 
   /** The group takes part in this turn. */
@@ -368,7 +365,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     ticks++;
     if (isFull && ticks % context.options.electionTicks() == 0) {
       log.lookForRoom();
-      tellGroups(group -> group.snapshots().makeRoom());
+      tellGroups(group -> group.features().snapshots.makeRoom());
     }
 
     if (isFirstLoop

@@ -115,6 +115,16 @@ public final class GroupSleep implements GroupPart {
     return isAsleep;
   }
 
+  /** Once it is wide awake, and a leader has noted activity in this tick, more changes nothing. */
+  @Override
+  public boolean hasWork() {
+    return isAsleep
+        || askAt != NEVER
+        || offersEndAt != NEVER
+        || group.ticks() - wokeAt <= options.heartbeatTicks()
+        || (isLeader() && idleAt != group.ticks() + options.sleepAfterTicks());
+  }
+
   /** When {@link #advance} must be called even if nothing happens. */
   @Override
   public long dueTick() {

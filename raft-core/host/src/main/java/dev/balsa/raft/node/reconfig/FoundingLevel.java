@@ -86,6 +86,11 @@ public final class FoundingLevel implements GroupPart {
         && (first.members().size() > 1 || first.featureLevel() > 1);
   }
 
+  @Override
+  public boolean hasWork() {
+    return isFounding;
+  }
+
   /** The core binds incarnations at its tick. */
   @Override
   public void beforeTick() {

@@ -54,6 +54,11 @@ public final class GroupFounding implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return !isFounded && rule != FirstElection.MAJORITY;
+  }
+
+  @Override
   public void beforeInputs() {
     boolean isOrdinary =
         rule == FirstElection.MAJORITY

@@ -127,6 +127,16 @@ public final class GroupReplacement implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return isStopping
+        || isRepairing
+        || isUnsure
+        || isLate
+        || resumption != null
+        || core.isAbstaining();
+  }
+
+  @Override
   public boolean intercept(Message message) {
     isDecided &= !showsGroupIsNotNew(message);
     maybeBegin();

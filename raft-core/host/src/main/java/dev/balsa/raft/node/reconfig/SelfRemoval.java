@@ -35,6 +35,11 @@ public final class SelfRemoval implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return !watch.isMember();
+  }
+
+  @Override
   public void onMessage(Message message) {
     watch.onMessage(message);
   }

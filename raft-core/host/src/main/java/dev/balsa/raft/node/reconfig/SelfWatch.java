@@ -95,6 +95,11 @@ public final class SelfWatch {
     return isRemoved;
   }
 
+  /** Whether the current configuration named this member at the last look. */
+  boolean isMember() {
+    return naming != null;
+  }
+
   /** A peer has sent this. */
   public void onMessage(Message message) {
     if (message instanceof AppendEntries append) {

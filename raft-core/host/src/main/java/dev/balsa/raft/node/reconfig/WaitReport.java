@@ -38,6 +38,11 @@ public final class WaitReport implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return reportAt != NEVER;
+  }
+
+  @Override
   public void onStatus(Status status) {
     boolean isRestoring = core.isRestoring();
     group.health().setRestoring(isRestoring);

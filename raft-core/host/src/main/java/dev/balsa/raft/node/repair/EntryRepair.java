@@ -74,6 +74,10 @@ final class EntryRepair {
     }
   }
 
+  boolean hasCorrupt() {
+    return !corrupt.isEmpty();
+  }
+
   long dueTick() {
     return patience.dueTick();
   }

@@ -45,6 +45,10 @@ final class FirstLeaderCheck {
     this.index = isNeeded ? status.hardState().commit() : 0;
   }
 
+  boolean isPending() {
+    return index != 0;
+  }
+
   void onMessage(Message message) {
     if (index == 0 || !(message instanceof Heartbeat || message instanceof AppendEntries)) {
       return;

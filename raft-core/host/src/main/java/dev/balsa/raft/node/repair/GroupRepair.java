@@ -76,6 +76,11 @@ public final class GroupRepair implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return firstLeader.isPending() || entries.hasCorrupt();
+  }
+
+  @Override
   public long dueTick() {
     return Math.min(state.dueTick(), Math.min(entries.dueTick(), snapshot.dueTick()));
   }

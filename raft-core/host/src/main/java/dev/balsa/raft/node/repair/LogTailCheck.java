@@ -84,6 +84,11 @@ public final class LogTailCheck implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return isPending;
+  }
+
+  @Override
   public boolean intercept(Message message) {
     if (message instanceof MemberQuery query && query.topic() == TOPIC) {
       onQuery(query);

@@ -72,6 +72,11 @@ public final class CatchUps implements GroupPart {
   }
 
   @Override
+  public boolean hasWork() {
+    return !members.isEmpty();
+  }
+
+  @Override
   public void onStatus(Status status) {
     boolean isSample = group.ticks() >= nextSample;
     boolean fails = false;

@@ -215,6 +215,11 @@ public final class GroupSnapshots implements GroupPart {
     }
   }
 
+  @Override
+  public boolean hasWork() {
+    return !taken.isEmpty();
+  }
+
   /** Only now, so that a listener that asks for the status finds the log compacted. */
   @Override
   public void onStatus(Status status) {

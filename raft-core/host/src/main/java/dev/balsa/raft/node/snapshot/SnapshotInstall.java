@@ -102,6 +102,11 @@ public final class SnapshotInstall implements GroupPart {
     fetcher.onLeader(now.leader());
   }
 
+  @Override
+  public boolean hasWork() {
+    return !restored.isEmpty();
+  }
+
   /**
    * A leader offers its newest snapshot until one is acknowledged. An offer that crosses that
    * acknowledgement would start a second transfer; if one is needed, the offer is repeated.

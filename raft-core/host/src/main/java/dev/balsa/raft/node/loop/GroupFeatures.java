@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.loop;
+
+import dev.balsa.raft.model.RecoveredLog;
+import dev.balsa.raft.node.apply.GroupApplier;
+import dev.balsa.raft.node.apply.ParkedReads;
+import dev.balsa.raft.node.check.OddReplicas;
+import dev.balsa.raft.node.check.StateChecks;
+import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.GroupHealth;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.control.ApplyLag;
+import dev.balsa.raft.node.control.FirstRaise;
+import dev.balsa.raft.node.control.LevelRecorder;
+import dev.balsa.raft.node.control.MemberPolls;
+import dev.balsa.raft.node.control.MemberQueries;
+import dev.balsa.raft.node.control.MigrationPolls;
+import dev.balsa.raft.node.control.ReadClock;
+import dev.balsa.raft.node.control.SettingsRecorder;
+import dev.balsa.raft.node.control.ShapeChecks;
+import dev.balsa.raft.node.control.TimeStamper;
+import dev.balsa.raft.node.control.VersionSnapshot;
+import dev.balsa.raft.node.leadership.LeaderPin;
+import dev.balsa.raft.node.leadership.LeaderPlacement;
+import dev.balsa.raft.node.leadership.LeaderTerm;
+import dev.balsa.raft.node.peers.GroupSleep;
+import dev.balsa.raft.node.peers.PeerDirectory;
+import dev.balsa.raft.node.peers.PeerGate;
+import dev.balsa.raft.node.peers.PeerUpdates;
+import dev.balsa.raft.node.reconfig.FounderQueries;
+import dev.balsa.raft.node.reconfig.FoundingLevel;
+import dev.balsa.raft.node.reconfig.GroupFounding;
+import dev.balsa.raft.node.reconfig.GroupReplacement;
+import dev.balsa.raft.node.reconfig.NewGroupCheck;
+import dev.balsa.raft.node.reconfig.SelfRemoval;
+import dev.balsa.raft.node.reconfig.WaitReport;
+import dev.balsa.raft.node.repair.GroupRepair;
+import dev.balsa.raft.node.repair.LogTailCheck;
+import dev.balsa.raft.node.request.RequestInbox;
+import dev.balsa.raft.node.snapshot.GroupCaptures;
+import dev.balsa.raft.node.snapshot.GroupSnapshots;
+import dev.balsa.raft.node.snapshot.SnapshotInstall;
+import dev.balsa.raft.node.storage.ColdReads;
+import dev.balsa.raft.node.storage.Retries;
+import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.EntrySkipper;
+import dev.balsa.raft.spi.MachineControl;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds one group's parts and connects them. A nullable part exists only for a typed state
+ * machine.
+ *
+ * <p><b>Threads.</b> Immutable; each part documents its own rules.
+ *
+ * @param <R> what applying a command results in
+ */
+@NullMarked
+public final class GroupFeatures<R> {
+  public final @Nullable MachineControl control;
+  public final @Nullable MemberPolls polls;
+  public final @Nullable MigrationPolls migrationPolls;
+  public final @Nullable EntrySkips skips;
+  public final @Nullable StateChecks checks;
+  public final OddReplicas odd;
+  public final GroupCaptures captures;
+  public final GroupRecovery recovery;
+  public final GroupLeases leases;
+  public final LeaderTerm leaderTerm;
+  public final ApplyLag lag;
+  final GroupSleep sleep;
+  final GroupClients<R> clients;
+  final GroupSnapshots snapshots;
+  final GroupRepair repair;
+  final StateReplacement stateReplacement;
+  final ReadyWork<R> work;
+  final SelfRemoval self;
+  final GroupStatus status;
+  final GroupEventLog events;
+  final LeaderPlacement placement;
+  final ElectionPacer.Ticket firstElection;
+  final PartTable parts;
+
+  GroupFeatures(
+      HostContext context,
+      GroupLoop<R> loop,
+      PeerGate gate,
+      GroupCore core,
+      GroupClock clock,
+      GroupApplier<R> applier,
+      RecoveredLog log) {
+    HostLoop host = loop.host();
+    GroupHealth health = loop.health();
+    PeerDirectory peers = host.peers();
+    GroupReplacement replacement =
+        new GroupReplacement(context, loop, core, peers, log, gate::onLoss);
+    this.snapshots = new GroupSnapshots(context, loop, core, applier, host.log());
+    this.status = new GroupStatus(core, snapshots::allFailures);
+    this.control = applier.control();
+    CheckControl checked = control == null ? null : control.checks().orElse(null);
+    this.odd = new OddReplicas(context, loop, core, status::last, checked);
+    snapshots.supply().allowWhile(odd::maySupply);
+    SnapshotInstall install = new SnapshotInstall(context, loop, core, applier, snapshots);
+    Retries retries = new Retries(context, loop);
+    this.repair =
+        new GroupRepair(context, loop, core, snapshots, install, host.log(), peers.reports());
+    this.self = new SelfRemoval(context, loop, core, log);
+    this.events = new GroupEventLog(status.last(), () -> core.firstCorruptIndex() != 0);
+    LeaderPin pin = new LeaderPin(context, loop, core);
+    GroupParts<R> shared = new GroupParts<>(loop, core, applier, snapshots, self, pin, events);
+    MemberQueries queries = new MemberQueries(context, core);
+    this.lag = new ApplyLag(context, loop, core, queries);
+    this.clients =
+        new GroupClients<>(
+            context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget);
+    this.sleep =
+        new GroupSleep(context, loop, core, clock, host.hostLinks(), clients::isProbeAnswer);
+    ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);
+    this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, loop);
+    this.firstElection = host.pacer().new Ticket(loop, core, clock);
+    this.leaderTerm = new LeaderTerm(loop, context.listener, applier::commit);
+    this.placement =
+        new LeaderPlacement(
+            context,
+            loop,
+            core,
+            clients,
+            host.balancer(),
+            pin,
+            lag,
+            leaderTerm,
+            snapshots::cannotServe);
+    this.polls = control == null ? null : new MemberPolls(context, core, control);
+    MemberPolls timePolls = control != null && control.usesTime() ? polls : null;
+    ReadClock readClock = timePolls == null ? null : new ReadClock(context, loop, core, timePolls);
+    if (readClock != null) {
+      applier.setReadClock(readClock::read);
+    }
+    MachineControl.Settings settings =
+        control == null ? null : control.settingsControl().orElse(null);
+    ShapeChecks shapes = settings == null ? null : new ShapeChecks(loop, core, queries, settings);
+    this.migrationPolls =
+        control == null || control.migrationControl().isEmpty()
+            ? null
+            : new MigrationPolls(context, queries, control);
+    FirstRaise firstRaise =
+        control == null || migrationPolls == null
+            ? null
+            : new FirstRaise(context, loop, core, migrationPolls, control, sleep::onActivity);
+    SettingsRecorder.Hooks hooks =
+        new SettingsRecorder.Hooks(
+            sleep::onActivity, clients::releaseProposals, loop::deliver, firstRaise);
+    this.stateReplacement =
+        new StateReplacement(context, loop, core, queries, snapshots, repair.state());
+    this.recovery = new GroupRecovery(context, loop, core, snapshots, odd, sleep::onActivity);
+    this.captures = new GroupCaptures(context, loop, core, snapshots, control);
+    RequestInbox requests = loop.requests();
+    this.leases = new GroupLeases(context, shared, clients, sleep, requests);
+    this.checks =
+        checked == null ? null : new StateChecks(context, loop, core, queries, requests, checked);
+    SuspensionWatch suspension =
+        new SuspensionWatch(context, loop, core, status::last, leaderTerm, loop::checkEntries);
+    EntrySkipper skipper = applier.skipper();
+    this.skips =
+        skipper == null
+            ? null
+            : new EntrySkips(context, shared, skipper, queries, suspension, sleep::onActivity);
+    placement.avoid(odd::isOdd);
+    placement.leaveWhile(
+        () -> suspension.isLasting() && (skips == null || !skips.isHaltedWithPeers()));
+    // A new feature adds its line here. Parts are called in this order, and stopped in reverse.
+    this.parts =
+        new PartTable(
+            new GroupFounding(context, peers, core, health.id()),
+            retries,
+            new LogTailCheck(context, loop, core, loop::deliver),
+            repair,
+            snapshots.trimmer(),
+            snapshots.trimmer().catchUps(),
+            install,
+            snapshots.checkpoints(),
+            snapshots.supply(),
+            snapshots,
+            polls,
+            queries,
+            lag,
+            new ApplyBacklog(context, core, lag, host.log().budget(), snapshots::stateBytes),
+            suspension,
+            skips,
+            stateReplacement,
+            recovery,
+            checks,
+            odd,
+            sleep,
+            shapes,
+            firstRaise,
+            settings == null ? null : new LevelRecorder(core, settings, sleep::onActivity),
+            control == null || shapes == null
+                ? null
+                : new SettingsRecorder(context, loop, core, queries, shapes, control, hooks),
+            timePolls == null
+                ? null
+                : new TimeStamper(
+                    context, loop, core, timePolls, sleep::onActivity, clients::releaseProposals),
+            readClock,
+            control == null || control.supportedVersion() == 1
+                ? null
+                : new VersionSnapshot(control, snapshots::onAsk),
+            firstElection,
+            self,
+            events,
+            new PeerUpdates(peers),
+            clients,
+            new FounderQueries(context, peers, core),
+            new NewGroupCheck(context, peers, core, health.id()),
+            replacement,
+            pin,
+            new WaitReport(context, loop, core, gate.warnings()),
+            placement,
+            new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
+            new ParkedReads(context, loop, core, applier),
+            applier.idleCommits(),
+            leases,
+            leaderTerm);
+    applier.reportTo(loop, work::onApplied);
+    applier.recoverWith(suspension, status.last().membership().founding());
+  }
+
+  private long anyTarget() {
+    return placement.anyTarget();
+  }
+
+  /** What state checks have found. For any thread. */
+  public CheckControl.Findings findings() {
+    return checks == null
+        ? CheckControl.Findings.NONE
+        : checks.findings(status.last().membership());
+  }
+
+  /** Whether this member leads, and another cannot catch up. For any thread. */
+  public boolean outrunsMember() {
+    return snapshots.trimmer().catchUps().isFailing();
+  }
+}
