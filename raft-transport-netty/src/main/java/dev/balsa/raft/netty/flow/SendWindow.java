@@ -10,7 +10,9 @@ import org.jspecify.annotations.NullMarked;
  * TCP alone accepts megabytes into buffers in which nothing can overtake them.
  *
  * <p>The sender puts marks between its frames, and the receiver echoes them. The bytes that were in
- * flight ahead of a mark, divided by the time until its echo, are a sample of the delivery rate.
+ * flight ahead of a mark, divided by the time until its echo, are a sample of the delivery rate. On
+ * a long route that time is mostly distance, so the window would grow slowly. There, the delay that
+ * a burst adds to the round trip shows how much more the link carries.
  *
  * <p><b>Threads.</b> The connection's event loop. Times are in nanoseconds.
  */
@@ -25,12 +27,33 @@ public final class SendWindow {
   private static final int INITIAL_BYTES = 64 << 10;
   private static final long QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-  /** A short burst can pass a rate limiter at a speed that a long one does not get. */
+  /**
+   * A window that has just grown is sent at once, and a heartbeat may wait up to this behind it.
+   */
+  private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(600);
+
+  /**
+   * A short burst can pass a rate limiter, or TCP's congestion window, at a speed that a long one
+   * does not get.
+   */
   private static final double MAX_GROWTH = 4;
 
-  private record Mark(long sentAt, long position, long inFlight, long limit) {}
+  /** Beyond this round trip the window may grow twice as much, or requests would time out. */
+  private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(350);
+
+  /** Bounds the work per echo. */
+  private static final int MAX_ECHOES = 64;
+
+  /** {@code bytes} were sent since the mark before. */
+  private record Mark(long sentAt, long position, long bytes, long inFlight, long limit) {}
+
+  private record Echo(Mark mark, long elapsed) {}
 
   private final ArrayDeque<Mark> marks = new ArrayDeque<>();
+
+  /** The latest echoes, of marks that were in flight together. */
+  private final ArrayDeque<Echo> echoes = new ArrayDeque<>();
+
   private long sent;
   private long marked;
   private long delivered;
@@ -64,8 +87,8 @@ public final class SendWindow {
   }
 
   public void onMark(long now) {
+    marks.add(new Mark(now, sent, sent - marked, sent - delivered, limit));
     marked = sent;
-    marks.add(new Mark(now, sent, sent - delivered, limit));
   }
 
   public void onEcho(long now) {
@@ -82,12 +105,43 @@ public final class SendWindow {
     roundTrip = hadNoQueue ? elapsed : Math.min(roundTrip, elapsed);
 
     double growth = Math.min(MAX_GROWTH, (double) (roundTrip + QUEUE_NANOS) / elapsed);
+    remember(new Echo(mark, elapsed));
     long sample = Math.max(MIN_BYTES, (long) (mark.inFlight * growth));
+    sample = Math.max(sample, burstSample(mark, now));
     // A small sample that came back in time may only mean that there was little to send.
     if (sample >= limit || isOutdated(now)) {
       limit = growth < 1 ? sample : Math.max(sample, limit / 2);
       measuredAt = now;
     }
+  }
+
+  private void remember(Echo echo) {
+    echoes.add(echo);
+    long flightStart = echo.mark.position - echo.mark.inFlight;
+    while (echoes.size() > MAX_ECHOES
+        || (echoes.size() > 1 && echoes.element().mark.position <= flightStart)) {
+      echoes.remove();
+    }
+  }
+
+  /** What the link delivers in a round trip, by the fastest burst that ends at this mark. */
+  private long burstSample(Mark last, long now) {
+    long distance = roundTrip;
+    for (Echo echo : echoes) {
+      distance = Math.min(distance, echo.elapsed);
+    }
+    double maxGrowth = distance > FAR_NANOS ? 2 * MAX_GROWTH : MAX_GROWTH;
+    long span = Math.min(BURST_NANOS, Math.max(distance, QUEUE_NANOS));
+    double best = 0;
+    for (Echo first : echoes) {
+      long bytes = last.position - first.mark.position;
+      // From when the first mark was sent, not echoed: echoes that were held up arrive together.
+      long nanos = Math.max(1, now - distance - first.mark.sentAt);
+      double sample =
+          Math.min((double) bytes * span / nanos, maxGrowth * (bytes + first.mark.bytes));
+      best = Math.max(best, sample);
+    }
+    return (long) best;
   }
 
   private boolean isOutdated(long now) {

@@ -186,6 +186,51 @@ class PacerTest implements Pacer.Output {
     assertThat(heartbeatMillis()).isLessThan(200);
   }
 
+  @ParameterizedTest
+  @CsvSource({"50,1,4", "300,1,4", "300,16,4", "600,1,3", "600,16,3"})
+  void aBurstCrossesAFarLinkInAFewRoundTrips(int delay, int groups, int roundTrips) {
+    megabits = 10_000;
+    roundTripMs = delay;
+    for (int burst = 1; burst <= 2; burst++) {
+      for (int group = 1; group <= groups; group++) {
+        append(group, 1, 4 * MIB / groups);
+      }
+      run((long) roundTrips * delay);
+      assertThat(received).hasSize(burst * groups);
+      run(3_000);
+    }
+  }
+
+  @Test
+  void aBurstOnTopOfSteadyTrafficOpensTheWindowToo() {
+    megabits = 10_000;
+    roundTripMs = 600;
+    for (int i = 0; i < 150; i++) {
+      append(2, 1, 10_000);
+      run(20);
+    }
+    assertThat(millisUntil(append(1, 1, 4 * MIB).get(0))).isLessThan(2_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,300", "5,300", "5,600", "20,600"})
+  void aFarLinkThatHasBecomeSlowLeavesNoLongGapBetweenHeartbeats(int rate, int delay) {
+    megabits = 1_000;
+    roundTripMs = delay;
+    millisUntil(append(1, 4, MIB).get(3));
+    run(3L * delay);
+    megabits = rate;
+    append(1, 3, 4 * MIB);
+    long previous = now + delay * MS / 2;
+    for (int i = 0; i < 50; i++) {
+      run(100);
+      send(0, new Heartbeat(ROUTE, 1, EntryId.ZERO, 0, true), 60);
+      long arrival = frames.getLast().arrival;
+      assertThat((arrival - previous) / MS).isLessThan(750);
+      previous = arrival;
+    }
+  }
+
   @Test
   void theWindowRecoversWhenTheRouteGetsLonger() {
     megabits = 10;

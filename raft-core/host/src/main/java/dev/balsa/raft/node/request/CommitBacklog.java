@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.request;
 
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -10,9 +11,10 @@ import org.jspecify.annotations.NullMarked;
  * are appended or forwarded until they are committed here, also after their callers have timed out.
  * The expected wait is their size divided by the rate of commits since the oldest was sent.
  *
- * <p>Overload begins late, so that a burst or a pause is not refused. Once it has begun, the
- * backlog is kept short, but long enough to keep the links busy. All limits are fractions of the
- * budget, which is the request timeout less the shortest commit latency under this leader.
+ * <p>Overload begins late, so that a burst, a pause or a link's slow start is not refused. Once it
+ * has begun, the backlog is kept short, but long enough to keep the links busy. All limits are
+ * fractions of the budget, which is the request timeout less the shortest commit latency under this
+ * leader and since the last idle time.
  *
  * <p><b>Threads.</b> The loop's alone. Times are in ticks, which omit this process's own pauses.
  */
@@ -20,6 +22,9 @@ import org.jspecify.annotations.NullMarked;
 final class CommitBacklog {
   /** A few lost or delayed commands are no overload. */
   private static final long MIN_BYTES = 4 << 10;
+
+  /** The latency of a batch up to this size is mostly distance. */
+  private static final long SMALL_BYTES = 32 << 10;
 
   /** Overload begins when the oldest command has waited so long. */
   private static final double MAX_AGE = 0.9;
@@ -81,11 +86,16 @@ final class CommitBacklog {
   }
 
   private void add(long size) {
+    long now = ticks.getAsLong();
+    if (bytes == 0 && size <= SMALL_BYTES && isPaused(now) && now >= overloadedUntil) {
+      // The route or the nearest quorum may have changed.
+      shortestLatency = Long.MAX_VALUE;
+    }
     peakBytes = Math.min(peakBytes, 2 * bytes);
     bytes += size;
     if (bytes > peakBytes + peakBytes / 50) {
       peakBytes = bytes;
-      grewAt = ticks.getAsLong();
+      grewAt = now;
     }
   }
 
@@ -154,15 +164,33 @@ final class CommitBacklog {
     long stalled =
         Math.max(now - lastCommitAt, lastPauseEnd - Math.max(lastPauseStart, oldest.sentAt));
     boolean isOutrun = now - grewAt < age / 2 && stalled < age / 2;
+    boolean isLate =
+        age > limit(MAX_AGE_GROWING)
+            || (age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
     boolean isOverloaded =
         now < overloadedUntil
             || age > limit(MAX_AGE)
-            || (isOutrun && age > limit(MAX_AGE_GROWING))
-            || (isOutrun && age > limit(TARGET_WAIT) && wait > limit(MAX_WAIT) && isSteady());
+            || (isOutrun && isLate && !isAccelerating(oldest, now - age / 2));
     if (isOverloaded) {
       overloadedUntil = now + timeout;
     }
     return !isOverloaded;
+  }
+
+  /**
+   * Whether over three times as much was committed since {@code midpoint} as before it, while the
+   * oldest command waited. The rate so far is then that of a send window that is still opening.
+   */
+  private boolean isAccelerating(Batch oldest, long midpoint) {
+    for (ArrayDeque<Batch> batches : List.of(appended, forwarded)) {
+      for (Batch batch : batches) {
+        if (batch.sentAt >= midpoint) {
+          long before = batch.committedBefore - oldest.committedBefore;
+          return committedBytes - batch.committedBefore > 3 * before;
+        }
+      }
+    }
+    return false;
   }
 
   /** Whether commits have not paused since the oldest command was sent. One must be waiting. */
