@@ -151,6 +151,11 @@ public final class ApplyLag implements GroupPart {
     return isStalled;
   }
 
+  /** The lag from which this replica counts as stalled. */
+  public long stallTicks() {
+    return stallTicks;
+  }
+
   /** Whether the replica applies by itself, and waits for no repair and no operator. */
   public boolean isApplying() {
     return !core.isRestoring()

@@ -37,6 +37,8 @@ public final class MemberQueries implements GroupPart {
   public static final int SHAPES = 12;
   public static final int APPLIED = 20;
   public static final int APPLY_LAG = 21;
+  public static final int REACH = 22;
+  public static final int LEADER_FAULT = 23;
   public static final int MIGRATIONS = 70;
 
   private final HostContext context;

@@ -10,9 +10,12 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.control.ApplyLag;
+import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.leadership.LeaderBalancer.Place;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
- * lead.
+ * lead. A target must also pass the {@link ReachProbes}, and a leader with a fault waits out the
+ * {@link FaultStreak}.
  *
  * <p><b>Threads.</b> The loop's alone. Times are in ticks.
  */
@@ -58,9 +62,14 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   private final CommitAge recentCommits;
   private final ApplyLag lag;
   private final LeaderTerm term;
+  private final ReachProbes probes;
+  private final FaultStreak streak;
 
   /** By peer; kept across terms. */
   private final Map<Long, TransferBackoff> backoffs = new TreeMap<>();
+
+  /** The same for faults, which must not wait because a priority has moved leadership often. */
+  private final Map<Long, TransferBackoff> faultBackoffs = new TreeMap<>();
 
   /** Since when each voter of higher priority has answered without a gap, in this term. */
   private final Map<Long, Long> healthySince = new TreeMap<>();
@@ -99,6 +108,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       LeaderBalancer balancer,
       LeaderPin pin,
       ApplyLag lag,
+      MemberQueries queries,
       LeaderTerm term,
       BooleanSupplier cannotServeSnapshot) {
     this.pin = pin;
@@ -114,6 +124,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     this.electionTicks = context.options.electionTicks();
     this.commits = new CommitAge(electionTicks / 2);
     this.recentCommits = new CommitAge(electionTicks);
+    VoterNotices reach = new VoterNotices(context.transport, core, queries, MemberQueries.REACH);
+    this.probes = new ReachProbes(group, core, reach, electionTicks);
+    VoterNotices faults =
+        new VoterNotices(context.transport, core, queries, MemberQueries.LEADER_FAULT);
+    this.streak = new FaultStreak(faults, lag.stallTicks(), group::ticks);
     core.judgeLagBy(() -> recentCommits.oldIndex(group.ticks()));
   }
 
@@ -139,6 +154,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     isLeader = status.leader() == self;
     if (!isLeader) {
       followedAt = group.ticks();
+      probes.clear();
     }
     // Not while they are all silent: a sleeping group would be polled until one of them returns.
     isOutranked =
@@ -180,6 +196,8 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     int highest = Arrays.stream(voters).mapToInt(this::priorityOf).max().orElse(0);
     candidates = IdSet.of(Arrays.stream(voters).filter(id -> priorityOf(id) == highest).toArray());
     backoffs.keySet().removeIf(id -> !next.contains(id));
+    faultBackoffs.keySet().removeIf(id -> !next.contains(id));
+    probes.clear();
     healthySince.clear();
   }
 
@@ -227,19 +245,28 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     nextCheck = now + electionTicks / 2;
     Status status = core.status();
-    if (cannotApply.getAsBoolean()) {
-      transferToNext(status, now, true, "this member has stopped applying");
-    } else if (isOdd.test(self) && now - followedAt >= electionTicks) {
-      // Not pinned, so that priorities apply among the others. Followers first report their lag.
-      transferToNext(status, now, false, "a state check has named this member as odd");
-    } else if (isTooSlow()) {
-      // Not pinned: a preferred member gets leadership back when it has caught up.
-      transferToNext(status, now, false, "this member's state machine is behind");
-    } else if (cannotServeSnapshot.getAsBoolean()) {
-      transferToNext(status, now, true, "a follower needs a snapshot that this member cannot make");
+    LeaderFault fault = fault();
+    if (fault != null) {
+      if (streak.mayLeave(fault, status.membership().voters().size(), now)) {
+        transferToNext(status, fault);
+      }
     } else if (isOutranked) {
       transferForPriority(status, now);
     }
+  }
+
+  private @Nullable LeaderFault fault() {
+    if (cannotApply.getAsBoolean()) {
+      return LeaderFault.STOPPED;
+    }
+    // Followers first report their lag.
+    if (isOdd.test(self) && group.ticks() - followedAt >= electionTicks) {
+      return LeaderFault.ODD;
+    }
+    if (isTooSlow()) {
+      return LeaderFault.SLOW;
+    }
+    return cannotServeSnapshot.getAsBoolean() ? LeaderFault.NO_SNAPSHOT : null;
   }
 
   /** Whether this leader's state machine keeps clients waiting. */
@@ -254,33 +281,58 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   }
 
   /** No member knows which other can, so leadership goes around in the order of the ids. */
-  private void transferToNext(Status status, long now, boolean isPinned, String cause) {
+  private void transferToNext(Status status, LeaderFault fault) {
     status.progress().stream()
         .map(Status.PeerProgress::id)
-        .filter(id -> applies(id) && hasLog(status, id) && !backoff(id).isPausing(now))
-        // An odd leader is better only than one that serves nothing.
-        .filter(id -> !isOdd.test(id) || cannotApply.getAsBoolean())
+        .filter(id -> mayRelieve(status, id))
         .min(
-            Comparator.comparing((Long id) -> isOdd.test(id))
+            Comparator.comparingLong(probes::unconfirmedAt)
+                .thenComparing(id -> isOdd.test(id))
                 .thenComparing(id -> id - self, Long::compareUnsigned))
-        .ifPresent(id -> maybeTransfer(status, id, isPinned, cause));
+        .ifPresent(id -> probes.confirm(id, false, () -> leave(id, fault)));
+  }
+
+  private boolean mayRelieve(Status status, long peer) {
+    return applies(peer)
+        && hasLog(status, peer)
+        && !backoff(faultBackoffs, peer).isPausing(group.ticks())
+        // An odd leader is better only than one that serves nothing.
+        && (!isOdd.test(peer) || cannotApply.getAsBoolean());
+  }
+
+  private void leave(long peer, LeaderFault fault) {
+    if (fault == fault()
+        && mayRelieve(core.status(), peer)
+        && maybeTransfer(peer, faultBackoffs, fault.isPinned, fault.cause)) {
+      streak.onLeaving(fault, group.ticks());
+    }
   }
 
   /** Transfers to the voter of the highest priority that has been healthy for long enough. */
   private void transferForPriority(Status status, long now) {
-    long best = self;
+    List<Long> ready = new ArrayList<>();
     for (Status.PeerProgress peer : status.progress()) {
       long id = peer.id();
       if (!outranks(peer)) {
         healthySince.remove(id);
-      } else if (now - healthySince.computeIfAbsent(id, key -> now) >= backoff(id).pause(now)
-          && priorityOf(id) > priorityOf(best)
+      } else if (now - healthySince.computeIfAbsent(id, key -> now)
+              >= backoff(backoffs, id).pause(now)
           && isFit(status, id)) {
-        best = id;
+        ready.add(id);
       }
     }
-    if (best != self && maybeTransfer(status, best, false, "that member has a higher priority")) {
-      healthySince.remove(best);
+    ready.stream()
+        .min(
+            Comparator.comparingLong(probes::unconfirmedAt)
+                .thenComparing(this::priorityOf, Comparator.reverseOrder()))
+        .ifPresent(id -> probes.confirm(id, true, () -> yieldTo(id)));
+  }
+
+  private void yieldTo(long peer) {
+    if (isOutranked
+        && isFit(core.status(), peer)
+        && maybeTransfer(peer, backoffs, false, "that member has a higher priority")) {
+      healthySince.remove(peer);
     }
   }
 
@@ -293,15 +345,23 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   private void transferForBalance(long peer) {
     group.touch();
-    Status status = core.status();
-    boolean isStarted =
-        pin.formerLeader() == 0
-            && candidates.contains(peer)
-            && isFit(status, peer)
-            && !backoff(peer).isPausing(group.ticks())
-            && maybeTransfer(status, peer, false, "leaders are being balanced");
-    balancer.onAttempt(candidates, peer, isStarted);
-    if (isStarted) {
+    // Replaced if the transfer starts.
+    balancer.onAttempt(candidates, peer, false);
+    if (mayBalanceTo(peer)) {
+      probes.confirm(peer, true, () -> balanceTo(peer));
+    }
+  }
+
+  private boolean mayBalanceTo(long peer) {
+    return pin.formerLeader() == 0
+        && candidates.contains(peer)
+        && isFit(core.status(), peer)
+        && !backoff(backoffs, peer).isPausing(group.ticks());
+  }
+
+  private void balanceTo(long peer) {
+    if (mayBalanceTo(peer) && maybeTransfer(peer, backoffs, false, "leaders are being balanced")) {
+      balancer.onAttempt(candidates, peer, true);
       target = peer;
       hasTargetLed = false;
       probationEnd = group.ticks() + PROBATION_TIMEOUTS * electionTicks;
@@ -328,6 +388,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         .max(
             Comparator.comparingLong((Status.PeerProgress peer) -> lag.appliedBy(peer.id()))
                 .thenComparing(peer -> !isOdd.test(peer.id()))
+                .thenComparing(peer -> probes.unconfirmedAt(peer.id()) < 0)
                 .thenComparingInt(peer -> priorityOf(peer.id()))
                 .thenComparingInt(peer -> -balancer.leadersOn(peer.id()))
                 .thenComparingLong(Status.PeerProgress::match))
@@ -368,11 +429,13 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         && context.transport.isReachable(peer);
   }
 
-  private TransferBackoff backoff(long peer) {
-    return backoffs.computeIfAbsent(peer, id -> new TransferBackoff(electionTicks));
+  private TransferBackoff backoff(Map<Long, TransferBackoff> byPeer, long peer) {
+    return byPeer.computeIfAbsent(peer, id -> new TransferBackoff(electionTicks));
   }
 
-  private boolean maybeTransfer(Status status, long peer, boolean isPinned, String cause) {
+  private boolean maybeTransfer(
+      long peer, Map<Long, TransferBackoff> byPeer, boolean isPinned, String cause) {
+    Status status = core.status();
     if (context.state.closing
         || status.transferee() != 0
         || status.membership().isJoint()
@@ -380,7 +443,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         || requests.handOver(peer, isPinned, cause) != null) {
       return false;
     }
-    backoff(peer).onEvent(group.ticks());
+    backoff(byPeer, peer).onEvent(group.ticks());
     return true;
   }
 }

@@ -5,12 +5,13 @@ import dev.balsa.raft.spi.ExponentialBackoff;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A pause that doubles with each event, from 1 to 64 election timeouts, and starts over after 256
- * without one. Times are in the unit of the election timeout that is passed in.
+ * A pause that doubles with each event, from 1 to 4,096 election timeouts. It starts over after 256
+ * without an event, or after four pauses if that is longer. Times are in the unit of the election
+ * timeout that is passed in.
  */
 @NullMarked
 final class TransferBackoff {
-  private static final int MAX_TIMEOUTS = 64;
+  private static final int MAX_TIMEOUTS = 4096;
   private static final int RESET_TIMEOUTS = 256;
 
   private final long electionTimeout;
@@ -22,10 +23,13 @@ final class TransferBackoff {
   }
 
   long pause(long now) {
-    if (now - lastEvent > RESET_TIMEOUTS * electionTimeout) {
-      doublings = 0;
+    long pause =
+        ExponentialBackoff.delay(electionTimeout, MAX_TIMEOUTS * electionTimeout, doublings);
+    if (now - lastEvent <= Math.max(RESET_TIMEOUTS * electionTimeout, 4 * pause)) {
+      return pause;
     }
-    return ExponentialBackoff.delay(electionTimeout, MAX_TIMEOUTS * electionTimeout, doublings);
+    doublings = 0;
+    return electionTimeout;
   }
 
   /** Whether the pause after the last event is still running. */

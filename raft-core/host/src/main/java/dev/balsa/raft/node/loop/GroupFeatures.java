@@ -129,6 +129,7 @@ public final class GroupFeatures<R> {
             host.balancer(),
             pin,
             lag,
+            queries,
             leaderTerm,
             snapshots::cannotServe);
     this.polls = control == null ? null : new MemberPolls(context, core, control);

@@ -107,7 +107,7 @@ class UnhelpfulLeaderTest {
     long term = cluster.leader().node.readyTerm();
     behind.start();
     cluster.tick(2_000);
-    assertThat(cluster.leader().node.readyTerm() - term).isBetween(2L, 20L);
+    assertThat(cluster.leader().node.readyTerm() - term).isBetween(2L, 5L);
     cluster.write(1);
   }
 

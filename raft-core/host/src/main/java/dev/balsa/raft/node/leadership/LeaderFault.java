@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.leadership;
+
+import org.jspecify.annotations.NullMarked;
+
+/** Why a leader gives up leadership. */
+@NullMarked
+enum LeaderFault {
+  STOPPED(0, true, "this member has stopped applying"),
+  /** Not pinned, so that priorities apply among the others. */
+  ODD(1, false, "a state check has named this member as odd"),
+  /** Not pinned: a preferred member gets leadership back when it has caught up. */
+  SLOW(2, false, "this member's state machine is behind"),
+  NO_SNAPSHOT(3, true, "a follower needs a snapshot that this member cannot make");
+
+  /** Part of the peer protocol. */
+  final byte code;
+
+  final boolean isPinned;
+  final String cause;
+
+  LeaderFault(int code, boolean isPinned, String cause) {
+    this.code = (byte) code;
+    this.isPinned = isPinned;
+    this.cause = cause;
+  }
+}
