@@ -46,14 +46,15 @@ final class Reconfigurations {
     long[] others =
         members.stream().mapToLong(Member::id).filter(id -> id != survivor.id()).toArray();
     return new Membership(
-        EntryId.ZERO,
-        members,
-        IdSet.of(survivor.id()),
-        IdSet.EMPTY,
-        IdSet.of(others),
-        IdSet.EMPTY,
-        false,
-        0);
+            EntryId.ZERO,
+            members,
+            IdSet.of(survivor.id()),
+            IdSet.EMPTY,
+            IdSet.of(others),
+            IdSet.EMPTY,
+            false,
+            0)
+        .withOrigin(old.keepsOrigin() ? old.originId() : 0);
   }
 
   /** Depends on nothing but its arguments, so equal entries stay equal on all members. */

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.HardState;
 import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.IndexRange;
@@ -151,6 +152,23 @@ class OfflineRecoveryTest {
     assertThat(votersOf(1, 2, 3)).containsExactly(IdSet.EMPTY, IdSet.of(2), IdSet.of(1));
     recovery().withDataLossAccepted(true).forceMembership();
     assertThat(votersOf(1, 2, 3)).containsExactly(IdSet.EMPTY, IdSet.of(1), IdSet.of(1));
+  }
+
+  @Test
+  void forcingKeepsTheOriginFromLevel4() throws IOException {
+    Membership founded = FIRST.withFounding(new Founding(5, 1));
+    files = new SimulatedFileSystem();
+    LogOpener.format(config(DIRECTORY), CLUSTER, new MemberId(1, 11), 1);
+    try (Wal wal = Wal.open(config(DIRECTORY))) {
+      for (int level = 3; level <= 4; level++) {
+        wal.bootstrap(level, SnapshotMetadata.bootstrap(founded.withFeatureLevel(level)));
+        write(wal, level, new HardState(1, 0, 1), command(1, 1));
+      }
+    }
+    recovery().forceMembership();
+    recovery().forceMembership();
+    assertThat(recovery().inspect().memberships().get(3L).originId()).isZero();
+    assertThat(recovery().inspect().memberships().get(4L).originId()).isEqualTo(5);
   }
 
   private List<IdSet> votersOf(long... groups) throws IOException {

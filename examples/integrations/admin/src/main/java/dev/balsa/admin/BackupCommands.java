@@ -16,11 +16,14 @@ import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands that take and verify a backup. */
@@ -32,10 +35,19 @@ final class BackupCommands {
   abstract static class OnFile extends ReplicaCommands.Subcommand {
     @Parameters(
         paramLabel = "FILE",
-        description = "The backup, a tar file; - for standard input or output.")
+        description =
+            "The backup, a tar file, compressed if it ends in .gz or .tgz; - for standard input or output.")
     Path file = Path.of("");
 
     abstract void run() throws IOException, InterruptedException;
+
+    void warnOfOmitted(BackupInfo info) {
+      if (!info.omitted().isEmpty()) {
+        tool.terminal.warn(
+            "this backup leaves out shards %s; in a cluster that is restored from it, they are LOST until you restore or delete them"
+                .formatted(info.omitted()));
+      }
+    }
 
     boolean isStandardStream() {
       return file.toString().equals("-");
@@ -84,7 +96,8 @@ final class BackupCommands {
 
   static Table contents(List<BackupPart> parts) {
     Table table =
-        new Table("group", "kind", "index", "taken", "level", "version", "files", "bytes");
+        new Table(
+            "group", "kind", "index", "taken", "level", "version", "files", "bytes", "service");
     for (BackupPart part : parts) {
       table.add(
           part.group(),
@@ -94,19 +107,22 @@ final class BackupCommands {
           part.featureLevel(),
           part.applicationVersion(),
           part.files(),
-          part.bytes());
+          part.bytes(),
+          part.source().serviceText());
     }
     return table;
   }
 
   static String summary(BackupInfo info) {
     int shards = info.parts().size() - 1;
-    return "%s (%s)"
+    return "%s (%s) of service %s%s"
         .formatted(
             info.isSharded()
                 ? "the catalog and " + shards + (shards == 1 ? " shard" : " shards")
                 : "group " + info.parts().get(0).group(),
-            ProgressBar.size(info.bytes()));
+            ProgressBar.size(info.bytes()),
+            info.source().serviceText(),
+            info.omitted().isEmpty() ? "" : ", without shards " + info.omitted() + ",");
   }
 
   @Command(
@@ -119,6 +135,14 @@ final class BackupCommands {
     private static final int ATTEMPTS = 3;
 
     @Mixin final AdminTool.Group group = new AdminTool.Group();
+
+    @Option(
+        names = "--without",
+        split = ",",
+        preprocessor = Syntax.Items.class,
+        paramLabel = "SHARD",
+        description = "Shards to leave out, such as a halted one. A restore makes them LOST.")
+    private Set<Long> omitted = new TreeSet<>();
 
     @Override
     void run() throws IOException, InterruptedException {
@@ -141,7 +165,8 @@ final class BackupCommands {
       BackupFetcher fetcher = new BackupFetcher(tool, calls);
       if (isStandardStream()) {
         try (BackupWriter writer = BackupWriter.to(tool.terminal.streams.out())) {
-          tool.terminal.warn("backed up " + summary(fetcher.writeTo(writer, first)));
+          tool.terminal.warn(
+              "backed up " + summary(fetcher.writeTo(writer.without(omitted), first)));
         }
         return;
       }
@@ -151,7 +176,10 @@ final class BackupCommands {
       for (int attempt = 1; ; attempt++) {
         try (BackupWriter writer = BackupWriter.to(file)) {
           tool.terminal.done(
-              "backed up " + summary(fetcher.writeTo(writer, first)) + " to " + file);
+              "backed up "
+                  + summary(fetcher.writeTo(writer.without(omitted), first))
+                  + " to "
+                  + file);
           return;
         } catch (BackupFetcher.BrokenOff e) {
           if (attempt == ATTEMPTS) {
@@ -177,6 +205,7 @@ final class BackupCommands {
           isStandardStream() ? tool.terminal.streams.in() : Files.newInputStream(file)) {
         BackupInfo info = Backup.verify(in, each -> tool.terminal.bar.show("verifying", each));
         tool.terminal.print(contents(info.parts()));
+        warnOfOmitted(info);
       }
     }
   }

@@ -75,12 +75,15 @@ final class BackupFetcher {
       }
       if (!mayPass || System.nanoTime() - start > tool.timeout.toNanos()) {
         throw new AdminException(
-            "cannot back up group %s: %s"
+            "cannot back up group %s: %s%s"
                 .formatted(
                     group,
                     hosts.isEmpty()
-                        ? "no host that answers runs it; see 'members', or back up the others with --group"
-                        : String.join("; ", failures)));
+                        ? "no host that answers runs it; see 'members'"
+                        : String.join("; ", failures),
+                    writer.missingShards().contains(group)
+                        ? ". To back up the other shards, pass --without " + group
+                        : ""));
       }
       Thread.sleep(PAUSE_MILLIS);
       calls.refresh();

@@ -2,35 +2,40 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.BackupProgress;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.netty.NettyTransport;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
-import dev.balsa.raft.spi.TemporaryDirectory;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.remote.proto.ShardReport;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Restores one host of a new cluster, or one lost shard of a running cluster. */
+/** Restores one host of a new cluster, or one shard of a running cluster. */
 @NullMarked
 @Command(
     name = "restore",
     description = {
-      "Restore a backup into a new cluster, or one lost shard into a running one.",
+      "Restore a backup into a new cluster, or one shard into a running one.",
       "For a new cluster, run it on each founding host before the service starts, with the same file, --members and --token. For a shard, pass --shard and --endpoints."
     })
 final class RestoreCommand extends BackupCommands.OnFile {
@@ -59,7 +64,8 @@ final class RestoreCommand extends BackupCommands.OnFile {
   @Option(
       names = "--token",
       paramLabel = "TEXT",
-      description = "The new cluster's token. Use a new one for each restore.")
+      description =
+          "The new cluster's token. End it in a higher number, up to 999, for each restore.")
   private String token = "";
 
   @Option(
@@ -80,7 +86,7 @@ final class RestoreCommand extends BackupCommands.OnFile {
   @Option(
       names = "--shard",
       paramLabel = "SHARD",
-      description = "The lost shard. Its writes since the backup are gone.")
+      description = "The lost or deleted shard. Its writes since the backup are gone.")
   private @Nullable Long shard;
 
   @Option(
@@ -91,6 +97,31 @@ final class RestoreCommand extends BackupCommands.OnFile {
       description = "The shard's unreachable hosts, which must be stopped. Gives up their data.")
   private Set<Long> stopped = new TreeSet<>();
 
+  @Option(
+      names = "--replace",
+      description = "With --shard: stop a live or halted shard, and set its data aside.")
+  private boolean isReplacing;
+
+  @Option(
+      names = "--service",
+      paramLabel = "ID",
+      description = "The service that the backup must be of; for --shard, this one by default.")
+  private @Nullable String service;
+
+  @Option(
+      names = "--new-service",
+      description = "Give the new cluster its own service id, as for a staging copy.")
+  private boolean isNewService;
+
+  @Option(names = "--min-term", paramLabel = "TERM", description = "Continue above this term.")
+  private long minTerm;
+
+  @Option(
+      names = "--min-index",
+      paramLabel = "INDEX",
+      description = "Continue above this log index or session id.")
+  private long minIndex;
+
   private String activity = "verifying";
 
   private interface Restore {
@@ -99,27 +130,28 @@ final class RestoreCommand extends BackupCommands.OnFile {
 
   @Override
   void run() throws IOException, InterruptedException {
-    Restore restore = shard == null ? newCluster() : lostShard(shard);
-    if (!isStandardStream()) {
-      restore.from(open(file));
-      return;
+    RestoreOptions options = new RestoreOptions(0, isNewService, isReplacing, minTerm, minIndex);
+    if (service != null) {
+      options = options.ofService(service);
     }
-    // Nothing may change before all is verified, so the backup is read twice.
-    Path near =
-        dataDirectory != null && Files.isDirectory(dataDirectory) ? dataDirectory : Path.of("");
-    try (TemporaryDirectory scratch = TemporaryDirectory.create(near, /* isForCode= */ false)) {
-      Path copy = scratch.path().resolve("input.tar");
-      try (OutputStream out = Files.newOutputStream(copy)) {
-        tool.terminal.streams.in().transferTo(out);
-      }
-      restore.from(open(copy));
+    Restore restore = shard == null ? newCluster(options) : oneShard(shard, options);
+    try (Backup backup = open()) {
+      activity = "restoring";
+      restore.from(backup);
     }
   }
 
-  private Backup open(Path source) throws IOException {
-    Backup backup = Backup.open(source, each -> tool.terminal.bar.show(activity, each));
-    activity = "restoring";
-    return backup;
+  private Backup open() throws IOException {
+    Consumer<BackupProgress> bar = each -> tool.terminal.bar.show(activity, each);
+    if (!isStandardStream() && (Files.isRegularFile(file) || Files.isDirectory(file))) {
+      return Backup.open(file, bar);
+    }
+    Path near =
+        dataDirectory != null && Files.isDirectory(dataDirectory) ? dataDirectory : Path.of("");
+    try (InputStream in =
+        isStandardStream() ? tool.terminal.streams.in() : Files.newInputStream(file)) {
+      return Backup.open(in, near, bar);
+    }
   }
 
   private static void require(boolean holds, String problem) {
@@ -128,11 +160,11 @@ final class RestoreCommand extends BackupCommands.OnFile {
     }
   }
 
-  private Restore newCluster() {
+  private Restore newCluster(RestoreOptions options) {
     Path wal = dataDirectory == null ? walDirectory : dataDirectory.resolve("wal");
-    if (wal == null || id == 0 || members.isEmpty() || !stopped.isEmpty()) {
+    if (wal == null || id == 0 || members.isEmpty() || !stopped.isEmpty() || isReplacing) {
       throw new IllegalArgumentException(
-          "pass --id, --members and --data-dir or --wal-dir for a new cluster, or --shard for a lost shard");
+          "pass --id, --members and --data-dir or --wal-dir for a new cluster, or --shard for one shard");
     }
     require(
         dataDirectory == null || (walDirectory == null && machineDirectory == null),
@@ -151,13 +183,28 @@ final class RestoreCommand extends BackupCommands.OnFile {
       require(
           machines != null || backup.info().parts().stream().noneMatch(part -> part.isDurable()),
           "the backup holds databases; name their directory with --machine-dir");
+      if (backup.info().source().service() == 0 && service != null) {
+        tool.terminal.confirm("backup has no service id, so it may be of another service");
+      } else if (backup.info().source().service() == 0) {
+        tool.terminal.warn("this backup has no service id; make sure that it is of this service");
+      }
+      RestoreResult result;
       // Never started. It checks and normalizes the addresses as the service's own would.
       try (NettyTransport syntax =
           NettyTransport.builder().bind("127.0.0.1:0").plaintext().build()) {
         host.transport(syntax);
-        var unused =
-            backup.info().isSharded() ? Shards.restore(host, backup) : host.restore(backup);
+        result =
+            backup.info().isSharded()
+                ? Shards.restore(host, backup, options)
+                : host.restore(backup, options);
       }
+      if (result != RestoreResult.RESTORED) {
+        tool.terminal.done(
+            "changed nothing: host %s was restored from this backup earlier, and keeps its later writes. To go back to the backup, move the directories of all hosts away and use a new --token"
+                .formatted(id));
+        return;
+      }
+      warnOfOmitted(backup.info());
       tool.terminal.done(
           "restored %s for host %s; start it once hosts %s are all restored"
               .formatted(BackupCommands.summary(backup.info()), id, founders.addresses().keySet()));
@@ -174,9 +221,10 @@ final class RestoreCommand extends BackupCommands.OnFile {
     return founders;
   }
 
-  private Restore lostShard(long lost) throws InterruptedException {
+  private Restore oneShard(long lost, RestoreOptions options) throws InterruptedException {
     require(
-        id == 0
+        !isNewService
+            && id == 0
             && members.isEmpty()
             && clientAddresses.isEmpty()
             && token.isEmpty()
@@ -188,40 +236,70 @@ final class RestoreCommand extends BackupCommands.OnFile {
         !isStandardStream() || tool.terminal.isConfirmed(),
         "standard input is the backup, so it cannot confirm; pass --yes");
     Calls calls = tool.connect(0);
-    ShardReport report =
-        calls.placement().getShardsList().stream()
-            .filter(each -> each.getId() == lost)
-            .findAny()
-            .orElseThrow(
-                () -> new AdminException("there is no shard " + lost + "; 'shards' lists them"));
+    // The placement does not list a deleted shard.
+    Optional<ShardReport> report = find(calls, lost);
+    List<Long> hosts = report.map(ShardReport::getHostsList).orElse(List.of());
+    String phase = report.map(ShardReport::getPhase).orElse("LOST");
     // The host decides, but only after the whole upload.
-    if (!report.getPhase().equals("LOST") && stopped.isEmpty()) {
+    if (!phase.equals("LOST") && stopped.isEmpty() && !isReplacing) {
       throw new AdminException(
-          "shard %s is %s on hosts %s, and not LOST. If a replica is left, use 'recover'; if its hosts are gone for good, name them with --stopped"
-              .formatted(lost, report.getPhase(), report.getHostsList()));
+          "shard %s is %s on hosts %s, and not LOST. If a replica is left, use 'recover'; if its hosts are gone for good, name them with --stopped; if its data is wrong, pass --replace"
+              .formatted(lost, phase, hosts));
     }
     return backup -> {
-      tool.terminal.explain(BackupCommands.contents(List.of(backup.part(lost))));
+      BackupPart part = backup.part(lost);
+      tool.terminal.explain(BackupCommands.contents(List.of(part)));
+      if (!part.source().isPermanent() || part.source().service() == 0) {
+        tool.terminal.warn(
+            "this backup has no permanent service id; make sure that it is of this service");
+      }
       tool.terminal.confirm(
-          "gives up all writes to shard %s since that backup%s"
+          "%sgives up all writes to shard %s since that backup%s"
               .formatted(
+                  isReplacing ? "stops the replicas on hosts " + hosts + " and " : "",
                   lost,
                   stopped.isEmpty()
                       ? ""
                       : ", and confirms that hosts " + stopped + " are stopped"));
       try {
-        calls.onShard(report.getHostsList(), host -> upload(host, backup, lost));
+        calls.onShard(hosts, host -> upload(host, backup, lost, options));
       } catch (UncheckedIOException e) {
         throw e.getCause();
       }
-      tool.terminal.done("restored shard " + lost);
+      tool.terminal.done("restored shard " + lost + describePlacement(calls, lost, hosts.size()));
     };
   }
 
-  private void upload(Survey.Host host, Backup backup, long lost) throws InterruptedException {
+  private static Optional<ShardReport> find(Calls calls, long shard) throws InterruptedException {
+    return calls.placement().getShardsList().stream()
+        .filter(each -> each.getId() == shard)
+        .findAny();
+  }
+
+  private static String describePlacement(Calls calls, long shard, int formerCount)
+      throws InterruptedException {
+    try {
+      List<Long> hosts = find(calls, shard).map(ShardReport::getHostsList).orElse(List.of());
+      return " on hosts "
+          + hosts
+          + (hosts.size() == formerCount
+              ? ""
+              : "; to change its replicas, run 'resize " + shard + " --hosts ...'");
+    } catch (AdminException e) {
+      return "; 'shards' lists its hosts"; // The restore has succeeded all the same.
+    }
+  }
+
+  private void upload(Survey.Host host, Backup backup, long lost, RestoreOptions options)
+      throws InterruptedException {
     try {
       ShardUpload.restore(
-          tool.endpoints.backups(host.address()), backup, lost, stopped, tool.terminal.bar);
+          tool.endpoints.backups(host.address()),
+          backup,
+          lost,
+          stopped,
+          options,
+          tool.terminal.bar);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -4,6 +4,7 @@ package dev.balsa.admin;
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.remote.proto.BackupsGrpc.BackupsBlockingV2Stub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.RestoreChunk;
@@ -35,6 +36,7 @@ final class ShardUpload extends OutputStream {
       Backup backup,
       long shard,
       Set<Long> stoppedHosts,
+      RestoreOptions options,
       ProgressBar bar)
       throws IOException, InterruptedException {
     BackupPart part = backup.part(shard);
@@ -45,6 +47,10 @@ final class ShardUpload extends OutputStream {
           RestoreChunk.newBuilder()
               .setShard(shard)
               .setMaxBytes(part.bytes() + (part.files() + 4) * BYTES_PER_FILE)
+              .setReplace(options.isReplacing())
+              .setService(options.service())
+              .setMinTerm(options.minTerm())
+              .setMinIndex(options.minIndex())
               .addAllStoppedHosts(stoppedHosts));
       backup.extract(shard, upload);
       call.halfClose();

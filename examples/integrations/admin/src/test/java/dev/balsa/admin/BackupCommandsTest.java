@@ -39,6 +39,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -258,5 +259,37 @@ class BackupCommandsTest {
         });
     mocks.add(server.build().start());
     return "127.0.0.1:" + mocks.get(mocks.size() - 1).getPort();
+  }
+
+  @Test
+  @Tag("slow")
+  void runningClientReachesADeletedAndAReplacedShardAfterTheirRestores() throws Exception {
+    start(3, true, Authorizer.ALLOW_ALL);
+    run(0, "create 7 --hosts 2,3");
+    run(0, "create 8 --hosts 1");
+    Path packed = backups.resolve("all.tar.gz");
+    try (var client =
+        RemoteClient.builder(endpoints)
+            .timeout(Duration.ofMinutes(2))
+            .build(TestCluster.PROTOCOL)) {
+      client.propose(7, 70L).get();
+      run(0, "backup %s", packed);
+      client.propose(7, 1L).get();
+      assertThat(run(0, "restore %s --shard 7 --replace -y", packed)).contains("on hosts [2, 3]");
+      assertThat(client.propose(7, 2L).get().result()).isEqualTo(72);
+
+      run(0, "delete 7 -y");
+      fails(1, "not confirmed", "restore %s --shard 7", packed);
+      input = Files.readAllBytes(packed);
+      run(0, "restore - --shard 7 -y");
+      assertThat(client.propose(7, 3L).get().result()).isEqualTo(73);
+    }
+    assertThat(run(0, "backup %s --without 7", file)).contains("without shards [7]");
+    run(0, "verify %s", file);
+    assertThat(errors).contains("leaves out shards [7]");
+    String restore = "restore %s --id 1 --members 1=127.0.0.1:1 --data-dir %s";
+    assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("restored");
+    assertThat(errors).contains("LOST");
+    assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("changed nothing");
   }
 }

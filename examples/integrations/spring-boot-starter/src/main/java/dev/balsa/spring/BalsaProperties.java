@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.netty.TransportOptions;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.spi.InvalidOptionException;
@@ -55,6 +56,7 @@ record BalsaProperties(
     @DefaultValue List<String> join,
     @DefaultValue("30s") Duration joinTimeout,
     @DefaultValue("true") boolean probes,
+    @DefaultValue Restore restore,
     @DefaultValue Pods pods,
     @DefaultValue Peer peer,
     @DefaultValue Remote remote,
@@ -69,6 +71,27 @@ record BalsaProperties(
     importFrom = PropertySyntax.unquoted(importFrom);
     members = PropertySyntax.addresses(members);
     join = PropertySyntax.addresses(join);
+  }
+
+  /**
+   * The options of balsa.restore-from; the same on all founders.
+   *
+   * @param service Id of the service that the backup must be of. By default any.
+   * @param newService Whether the restored cluster gets its own service id, as a staging copy
+   *     should.
+   * @param minTerm Terms continue above this one.
+   * @param minIndex Log indexes and session ids continue above this one.
+   */
+  record Restore(
+      @Nullable String service,
+      @DefaultValue("false") boolean newService,
+      @DefaultValue("0") long minTerm,
+      @DefaultValue("0") long minIndex) {
+    RestoreOptions toOptions() {
+      RestoreOptions options = new RestoreOptions(0, newService, false, minTerm, minIndex);
+      String id = stripped(service);
+      return id == null ? options : options.ofService(id);
+    }
   }
 
   /**

@@ -182,7 +182,13 @@ final class HostFactory {
     String source = properties.restoreFrom();
     if (source != null && seeds.isEmpty()) {
       String token = Objects.toString(properties.clusterToken(), "");
-      new StartupRestore(source, token, directory, isSharded).run(host, log);
+      new StartupRestore(
+              source,
+              token,
+              directory,
+              isSharded,
+              naming("balsa.restore", () -> properties.restore().toOptions()))
+          .run(host, log);
     }
   }
 

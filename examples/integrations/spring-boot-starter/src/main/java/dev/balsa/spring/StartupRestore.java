@@ -5,10 +5,13 @@ import static dev.balsa.spring.PropertyException.require;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupInfo;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.LogDirectory;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * accepts this same restore, and refuses any other data.
  */
 @NullMarked
-record StartupRestore(String source, String token, Path dataDirectory, boolean isSharded) {
+record StartupRestore(
+    String source, String token, Path dataDirectory, boolean isSharded, RestoreOptions options) {
   private static final Logger LOG = LoggerFactory.getLogger(StartupRestore.class);
   private static final String PROPERTY = "balsa.restore-from";
 
@@ -35,7 +39,7 @@ record StartupRestore(String source, String token, Path dataDirectory, boolean i
           && Files.exists(note)
           && Arrays.equals(Files.readAllBytes(note), noteOf(log))
           && !log.peek().isUnused()) {
-        LOG.info("{} is restored already; remove {}", source, PROPERTY);
+        LOG.info("{} is restored already, so nothing is changed; remove {}", source, PROPERTY);
         return;
       }
       restore(host);
@@ -63,8 +67,22 @@ record StartupRestore(String source, String token, Path dataDirectory, boolean i
         Files.exists(file),
         PROPERTY,
         file.toAbsolutePath() + " does not exist; copy the backup there, or remove this property");
-    LOG.info("restoring {}", source);
-    Backup backup = Backup.open(file);
+    LOG.info("reading {}", source);
+    try (Backup backup = open(file)) {
+      restore(host, backup);
+    }
+  }
+
+  private Backup open(Path file) throws IOException {
+    if (Files.isRegularFile(file) || Files.isDirectory(file)) {
+      return Backup.open(file);
+    }
+    try (InputStream pipe = Files.newInputStream(file)) {
+      return Backup.open(pipe, dataDirectory, progress -> {});
+    }
+  }
+
+  private void restore(RaftHostBuilder host, Backup backup) throws IOException {
     BackupInfo info = backup.info();
     // Otherwise the service would start empty beside the restored groups.
     require(
@@ -75,7 +93,12 @@ record StartupRestore(String source, String token, Path dataDirectory, boolean i
                 source,
                 info.isSharded() ? "shards" : "group " + info.parts().get(0).group(),
                 isSharded ? "a catalog with its shards" : "group 1 alone"));
-    var unused = isSharded ? Shards.restore(host, backup) : host.restore(backup);
-    LOG.info("restored {}, taken at {}", source, info.parts().get(0).takenAt());
+    RestoreResult result =
+        isSharded ? Shards.restore(host, backup, options) : host.restore(backup, options);
+    if (result == RestoreResult.RESTORED) {
+      LOG.info("restored {}, taken at {}", source, info.parts().get(0).takenAt());
+    } else {
+      LOG.info("{} was not restored again ({}); remove {}", source, result, PROPERTY);
+    }
   }
 }

@@ -102,7 +102,8 @@ public final class Changer {
             current.featureLevel(),
             current.founding(),
             current.isLevelPending(),
-            current.leaseReads()),
+            current.leaseReads(),
+            current.origin()),
         null,
         "");
   }
@@ -213,7 +214,8 @@ public final class Changer {
             current.featureLevel(),
             current.founding(),
             current.isLevelPending(),
-            current.leaseReads());
+            current.leaseReads(),
+            current.origin());
     // A group that lost its founding id would draw another, which lagging members refuse.
     if (!MembershipCodec.hasSpaceForFounding(isJoint ? leave(next).membership() : next)) {
       return Result.invalid(

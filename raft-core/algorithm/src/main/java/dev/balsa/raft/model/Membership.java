@@ -27,6 +27,8 @@ import java.util.Optional;
  * @param isLevelPending whether this is a new group that is at feature level 0 only until the level
  *     of every founder is known. It is stored with the founding id, and false without one
  * @param leaseReads whether leaders serve reads from a lease, and for how long
+ * @param origin the {@link #originId} that a restore or a forced recovery has carried over from
+ *     feature level 4 on; 0 if there was none
  */
 public record Membership(
     EntryId id,
@@ -39,7 +41,11 @@ public record Membership(
     int featureLevel,
     Founding founding,
     boolean isLevelPending,
-    LeaseReads leaseReads) {
+    LeaseReads leaseReads,
+    long origin) {
+
+  /** The feature level from which an {@link #originId} is carried over. */
+  private static final int ORIGIN_LEVEL = 4;
 
   /** The configuration of a node that has not been admitted anywhere. */
   public static final Membership NONE =
@@ -76,6 +82,34 @@ public record Membership(
             "member " + MemberId.text(learnersNext.at(i)) + " is not an outgoing voter only");
       }
     }
+  }
+
+  /** A configuration without an origin. */
+  public Membership(
+      EntryId id,
+      List<Member> members,
+      IdSet voters,
+      IdSet outgoingVoters,
+      IdSet learners,
+      IdSet learnersNext,
+      boolean autoLeave,
+      int featureLevel,
+      Founding founding,
+      boolean isLevelPending,
+      LeaseReads leaseReads) {
+    this(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending,
+        leaseReads,
+        0);
   }
 
   /** A configuration whose feature level is not pending, without lease reads. */
@@ -159,7 +193,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   /** The same configuration with these descriptions of its members. */
@@ -175,7 +210,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   /** The same configuration at this feature level. */
@@ -191,7 +227,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   /** The same configuration with this founding. */
@@ -207,7 +244,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   /** The same configuration with this value of {@link #isLevelPending}. */
@@ -223,7 +261,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   /** The same configuration with these lease settings. */
@@ -239,7 +278,8 @@ public record Membership(
         featureLevel,
         founding,
         isLevelPending,
-        leaseReads);
+        leaseReads,
+        origin);
   }
 
   public boolean isJoint() {
@@ -294,5 +334,35 @@ public record Membership(
    */
   public Optional<String> clientAddress(long id) {
     return Optional.ofNullable(member(id)).flatMap(Member::clientAddress);
+  }
+
+  /** The same with this {@link #origin}. */
+  public Membership withOrigin(long origin) {
+    return new Membership(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending,
+        leaseReads,
+        origin);
+  }
+
+  /** Identifies the group's data across foundings: the id of its first founding, or 0 if none. */
+  public long originId() {
+    return origin != 0 ? origin : founding.id();
+  }
+
+  /**
+   * Whether the next founding inherits the {@link #originId}. Not below feature level 4, because
+   * earlier releases could not read its configuration.
+   */
+  public boolean keepsOrigin() {
+    return origin != 0 || featureLevel >= ORIGIN_LEVEL;
   }
 }

@@ -28,6 +28,9 @@ public final class MembershipCodec {
   /** Feature level 2: the lease length in nanoseconds and the drift bound follow the members. */
   private static final int LEASE_READS = 0x40;
 
+  /** Feature level 4: the origin comes last. */
+  private static final int ORIGIN = 0x20;
+
   private static final int VOTER = 1;
   private static final int OUTGOING = 2;
   private static final int LEARNER = 4;
@@ -48,7 +51,8 @@ public final class MembershipCodec {
     require(membership.members().size() <= MAX_MEMBERS, "too many members");
     List<byte[]> contexts = new ArrayList<>(membership.members().size());
     LeaseReads leases = membership.leaseReads();
-    int size = 1 + 1 + 4 + 4 + (leases.isOn() ? 8 + 8 : 0);
+    boolean hasOrigin = membership.origin() != 0;
+    int size = 1 + 1 + 4 + 4 + (leases.isOn() ? 8 + 8 : 0) + (hasOrigin ? 8 : 0);
     for (String stored : Founding.Line.write(membership)) {
       byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
@@ -56,9 +60,8 @@ public final class MembershipCodec {
       size += BYTES_BESIDE_CONTEXT + context.length;
     }
     ByteBuffer out = ByteBuffer.allocate(size);
-    out.put(VERSION)
-        .put(
-            (byte) ((membership.autoLeave() ? AUTO_LEAVE : 0) | (leases.isOn() ? LEASE_READS : 0)));
+    int header = (membership.autoLeave() ? AUTO_LEAVE : 0) | (leases.isOn() ? LEASE_READS : 0);
+    out.put(VERSION).put((byte) (header | (hasOrigin ? ORIGIN : 0)));
     out.putInt(membership.featureLevel()).putInt(membership.members().size());
     for (int i = 0; i < contexts.size(); i++) {
       Member member = membership.members().get(i);
@@ -68,6 +71,9 @@ public final class MembershipCodec {
     }
     if (leases.isOn()) {
       out.putLong(leases.lengthNanos()).putDouble(leases.maxClockDrift());
+    }
+    if (hasOrigin) {
+      out.putLong(membership.origin());
     }
     return out.array();
   }
@@ -109,7 +115,9 @@ public final class MembershipCodec {
     requireKnown(version == VERSION, "a configuration of version ", version);
     int header = in.get();
     requireKnown(
-        (header & ~(AUTO_LEAVE | LEASE_READS)) == 0, "a configuration with the flags ", header);
+        (header & ~(AUTO_LEAVE | LEASE_READS | ORIGIN)) == 0,
+        "a configuration with the flags ",
+        header);
     int featureLevel = in.getInt();
     int count = in.getInt();
     require(count >= 0 && count <= MAX_MEMBERS, "a configuration of %d members", count);
@@ -138,6 +146,7 @@ public final class MembershipCodec {
     }
     LeaseReads leases =
         (header & LEASE_READS) == 0 ? LeaseReads.OFF : new LeaseReads(in.getLong(), in.getDouble());
+    long origin = (header & ORIGIN) == 0 ? 0 : in.getLong();
     require(!in.hasRemaining(), "%d bytes too many", in.remaining());
     return new Membership(
             id,
@@ -148,7 +157,8 @@ public final class MembershipCodec {
             withFlag(members, flags, LEARNER_NEXT),
             (header & AUTO_LEAVE) != 0,
             featureLevel)
-        .withLeaseReads(leases);
+        .withLeaseReads(leases)
+        .withOrigin(origin);
   }
 
   private static IdSet withFlag(List<Member> members, int[] flags, int flag) {

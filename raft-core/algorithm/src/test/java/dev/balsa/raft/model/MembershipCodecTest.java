@@ -155,4 +155,18 @@ class MembershipCodecTest {
     assertThatThrownBy(() -> MembershipCodec.encode(TestNode.voters(ids)))
         .isInstanceOf(IllegalArgumentException.class);
   }
+
+  @Test
+  void originIsStoredAndOutranksTheFoundingId() {
+    Membership first =
+        Membership.bootstrap(List.of(Member.of(1, "a"))).withFounding(new Founding(5, 1)).at(ID);
+    assertThat(first.originId()).isEqualTo(5);
+    assertThat(first.withFeatureLevel(3).keepsOrigin()).isFalse();
+    assertThat(first.withFeatureLevel(4).keepsOrigin()).isTrue();
+
+    Membership restored = MembershipCodec.decode(ID, MembershipCodec.encode(first.withOrigin(-7)));
+    assertThat(restored).isEqualTo(first.withOrigin(-7));
+    assertThat(restored.originId()).isEqualTo(-7);
+    assertThat(restored.keepsOrigin()).isTrue();
+  }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.backup;
 
+import dev.balsa.raft.spi.TemporaryDirectory;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,18 +12,21 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A backup file that has been verified, ready to be restored. It holds no file open: each use reads
- * and verifies the file again.
+ * and verifies the file again. It may be compressed with gzip. Only one that was read from a pipe
+ * or stream has to be closed.
  *
  * <p><b>Threads.</b> Any. The methods block, and need little memory whatever the size.
  */
 @NullMarked
-public final class Backup {
+public final class Backup implements AutoCloseable {
   private static final int MAX_CATALOG_BYTES = 64 << 20;
 
   private final Path file;
+  private final @Nullable TemporaryDirectory copy;
   private final byte[] catalog;
   private final BackupInfo info;
   private final Consumer<BackupProgress> listener;
@@ -34,10 +38,18 @@ public final class Backup {
     FileSink onPart(BackupPart part) throws IOException;
   }
 
-  private Backup(Path file, BackupInfo info, byte[] catalog, Consumer<BackupProgress> listener) {
-    this.catalog = catalog;
+  private Backup(
+      InputStream in,
+      Path file,
+      @Nullable TemporaryDirectory copy,
+      Consumer<BackupProgress> listener)
+      throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    this.info = verify(in, listener, bytes);
+    this.catalog = bytes.toByteArray();
+    this.copy = copy;
     this.file = file;
-    this.info = info;
+
     this.listener = listener;
   }
 
@@ -72,7 +84,7 @@ public final class Backup {
   }
 
   /**
-   * Verifies a whole file.
+   * Verifies a whole file. A pipe is copied to a temporary file, which {@link #close} deletes.
    *
    * @throws BackupException if it is not a complete and intact backup
    */
@@ -82,15 +94,43 @@ public final class Backup {
 
   /** As {@link #open(Path)}. The listener hears of this pass, and of that of each later use. */
   public static Backup open(Path file, Consumer<BackupProgress> listener) throws IOException {
-    if (Files.exists(file) && !Files.isRegularFile(file)) {
+    if (Files.isDirectory(file)) {
       throw new BackupException(
           BackupException.Reason.NOT_A_BACKUP,
-          file + " is not a regular file; a restore reads the backup twice, so save it to one");
+          file + " is a directory and not a regular file; name the tar file");
     }
     try (InputStream in = Files.newInputStream(file)) {
-      ByteArrayOutputStream catalog = new ByteArrayOutputStream();
-      BackupInfo info = verify(in, listener, catalog);
-      return new Backup(file, info, catalog.toByteArray(), listener);
+      return Files.isRegularFile(file)
+          ? new Backup(in, file, null, listener)
+          : open(in, null, listener);
+    }
+  }
+
+  /**
+   * Verifies a stream, and copies it to a {@link TemporaryDirectory} until {@link #close}: a
+   * restore reads it again. Fails before that disk has less than 64 MiB free. Does not close {@code
+   * in}.
+   *
+   * @param dataDirectory an existing directory that is preferred to {@code /tmp}; may be null
+   */
+  public static Backup open(
+      InputStream in, @Nullable Path dataDirectory, Consumer<BackupProgress> listener)
+      throws IOException {
+    TemporaryDirectory copy = TemporaryDirectory.create(dataDirectory, /* isForCode= */ false);
+    Path file = copy.path().resolve("input.tar");
+    try (Spool spool = new Spool(in, file, Files.getFileStore(copy.path()))) {
+      return new Backup(spool, file, copy, listener);
+    } catch (IOException | RuntimeException e) {
+      copy.close();
+      throw e;
+    }
+  }
+
+  /** Deletes the temporary copy, if there is one. */
+  @Override
+  public void close() {
+    if (copy != null) {
+      copy.close();
     }
   }
 
@@ -116,8 +156,10 @@ public final class Backup {
             () ->
                 new BackupException(
                     BackupException.Reason.UNSUITABLE,
-                    "%s does not hold group %s; its first groups are %s"
-                        .formatted(file, group, some)));
+                    (info.omitted().contains(group)
+                            ? "%s does not hold group %s, which was left out; its first groups are %s"
+                            : "%s does not hold group %s; its first groups are %s")
+                        .formatted(this, group, some)));
   }
 
   /**
@@ -146,6 +188,6 @@ public final class Backup {
 
   @Override
   public String toString() {
-    return file.toString();
+    return copy == null ? file.toString() : "the piped backup";
   }
 }

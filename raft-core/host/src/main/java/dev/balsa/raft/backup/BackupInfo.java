@@ -18,7 +18,7 @@ public record BackupInfo(String id, List<BackupPart> parts) {
     parts = List.copyOf(parts);
   }
 
-  /** Whether it holds a catalog with all its shards. */
+  /** Whether it holds a catalog with its shards, except for the {@link #omitted} ones. */
   public boolean isSharded() {
     return parts.stream().anyMatch(part -> part.shards().isPresent());
   }
@@ -31,5 +31,15 @@ public record BackupInfo(String id, List<BackupPart> parts) {
   /** This group's part, if there is one. */
   public Optional<BackupPart> part(long group) {
     return parts.stream().filter(part -> part.group() == group).findFirst();
+  }
+
+  /** The shards that were left out on request, ascending. A restore makes them {@code LOST}. */
+  public List<Long> omitted() {
+    return parts.stream().flatMap(part -> part.omitted().stream()).toList();
+  }
+
+  /** The source of its first part, which names the service. */
+  public BackupPart.Source source() {
+    return parts.isEmpty() ? BackupPart.Source.UNKNOWN : parts.get(0).source();
   }
 }

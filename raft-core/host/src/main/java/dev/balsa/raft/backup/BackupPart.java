@@ -28,6 +28,8 @@ import org.jspecify.annotations.NullMarked;
  * @param files the number of files, at most 100,000
  * @param bytes the sum of their sizes
  * @param shards only for a catalog: the shards that the backup must hold too, ascending
+ * @param omitted only for a catalog: its shards that were left out on request, ascending
+ * @param source whose data it is
  */
 @NullMarked
 public record BackupPart(
@@ -41,7 +43,27 @@ public record BackupPart(
     boolean isDurable,
     int files,
     long bytes,
-    Optional<List<Long>> shards) {
+    Optional<List<Long>> shards,
+    List<Long> omitted,
+    Source source) {
+  /**
+   * Whose data a part holds. An id is 0 if it is unknown, as in backups of earlier releases.
+   *
+   * @param service identifies the service: the origin of its catalog, or of its only group
+   * @param origin identifies this group's data; see {@code Membership.originId}
+   * @param isPermanent whether restores and forced recoveries keep the ids, as they do from feature
+   *     level 4
+   */
+  public record Source(long service, long origin, boolean isPermanent) {
+    /** That of a part without ids. */
+    public static final Source UNKNOWN = new Source(0, 0, false);
+
+    /** The service id in hexadecimal, or {@code unknown}. */
+    public String serviceText() {
+      return service == 0 ? "unknown" : "%016x".formatted(service);
+    }
+  }
+
   /** The name of the only file of a part that is not durable. */
   public static final String SNAPSHOT = "snapshot";
 
@@ -57,6 +79,7 @@ public record BackupPart(
    */
   public BackupPart {
     shards = shards.map(List::copyOf);
+    omitted = List.copyOf(omitted);
     if (index < 0 || index > MAX_INDEX || featureLevel < 0 || applicationVersion < 1 || bytes < 0) {
       throw new IllegalArgumentException(
           "group %s has an impossible index %s, feature level %s, version %s or size %s"
@@ -67,6 +90,57 @@ public record BackupPart(
           "group %s has %s files; a snapshot is 1, and a checkpoint has at most %s"
               .formatted(group, files, MAX_FILES));
     }
+  }
+
+  /** A part of an unknown source that leaves nothing out. */
+  public BackupPart(
+      long group,
+      long clusterId,
+      long index,
+      Instant takenAt,
+      int featureLevel,
+      int applicationVersion,
+      LeaseReads leaseReads,
+      boolean isDurable,
+      int files,
+      long bytes,
+      Optional<List<Long>> shards) {
+    this(
+        group,
+        clusterId,
+        index,
+        takenAt,
+        featureLevel,
+        applicationVersion,
+        leaseReads,
+        isDurable,
+        files,
+        bytes,
+        shards,
+        List.of(),
+        Source.UNKNOWN);
+  }
+
+  /** The same with this source. */
+  public BackupPart withSource(Source next) {
+    return with(shards, omitted, next);
+  }
+
+  BackupPart with(Optional<List<Long>> shards, List<Long> omitted, Source source) {
+    return new BackupPart(
+        group,
+        clusterId,
+        index,
+        takenAt,
+        featureLevel,
+        applicationVersion,
+        leaseReads,
+        isDurable,
+        files,
+        bytes,
+        shards,
+        omitted,
+        source);
   }
 
   String encode() {
@@ -95,13 +169,16 @@ public record BackupPart(
                 isDurable,
                 files,
                 bytes)
-        + shards
-            .map(
-                ids ->
-                    ids.stream()
-                        .map(String::valueOf)
-                        .collect(Collectors.joining(",", "shards=", "\n")))
-            .orElse("");
+        + shards.map(ids -> line("shards", ids)).orElse("")
+        + (omitted.isEmpty() ? "" : line("omitted", omitted))
+        + (source.equals(Source.UNKNOWN)
+            ? ""
+            : "service=%x\norigin=%x\npermanent=%s\n"
+                .formatted(source.service, source.origin, source.isPermanent));
+  }
+
+  private static String line(String key, List<Long> ids) {
+    return ids.stream().map(String::valueOf).collect(Collectors.joining(",", key + "=", "\n"));
   }
 
   static BackupPart decode(String text) throws IOException {
@@ -122,7 +199,12 @@ public record BackupPart(
           Boolean.parseBoolean(value.apply("durable")),
           Integer.parseInt(value.apply("files")),
           Long.parseLong(value.apply("bytes")),
-          Optional.ofNullable(values.getProperty("shards")).map(BackupPart::ids));
+          Optional.ofNullable(values.getProperty("shards")).map(BackupPart::ids),
+          ids(value.apply("omitted")),
+          new Source(
+              Long.parseUnsignedLong(values.getProperty("service", "0"), 16),
+              Long.parseUnsignedLong(values.getProperty("origin", "0"), 16),
+              Boolean.parseBoolean(value.apply("permanent"))));
     } catch (IllegalArgumentException | DateTimeException e) {
       throw BackupException.corrupt(
           "a group's description is invalid (" + Layout.printable(e.getMessage()) + ")");

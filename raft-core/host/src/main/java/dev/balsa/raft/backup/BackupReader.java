@@ -21,14 +21,28 @@ final class BackupReader {
 
   final Layout layout = new Layout();
 
+  private final Gzip source;
   private final InputStream in;
   private final byte[] buffer = new byte[Layout.BUFFER_BYTES];
 
   BackupReader(InputStream in) {
-    this.in = new BufferedInputStream(in);
+    this.source = new Gzip(in);
+    this.in = new BufferedInputStream(source);
   }
 
   BackupInfo read(Backup.Visitor visitor) throws IOException {
+    try {
+      return readAll(visitor);
+    } catch (BackupException e) {
+      if (e.reason() != BackupException.Reason.CORRUPT
+          && e.reason() != BackupException.Reason.TRUNCATED) {
+        source.requireIntact();
+      }
+      throw e;
+    }
+  }
+
+  private BackupInfo readAll(Backup.Visitor visitor) throws IOException {
     readVersion();
     Tar.Header next = nextHeader();
     for (; !next.name().equals(Layout.CHECKSUMS); next = nextHeader()) {
@@ -56,7 +70,7 @@ final class BackupReader {
     if (!Arrays.equals(start, Arrays.copyOf(expected, start.length))) {
       throw new BackupException(
           BackupException.Reason.NOT_A_BACKUP,
-          "this is not a Balsa backup: it must be an uncompressed tar file that begins with "
+          "this is not a Balsa backup: it must be a tar file, plain or gzip, that begins with "
               + Layout.HEADER);
     }
     String line = readText(nextHeader()).lines().findFirst().orElse("");

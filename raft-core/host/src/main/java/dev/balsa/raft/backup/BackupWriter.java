@@ -11,8 +11,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -25,7 +30,12 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class BackupWriter implements Closeable {
+  /** The feature level from which a catalog can record a shard as lost. */
+  private static final int LOST_LEVEL = 3;
+
   private final OutputStream out;
+  private final OutputStream target;
+  private final Set<Long> omitted = new TreeSet<>();
   private final @Nullable PartialFile file;
   private final Layout layout = new Layout();
   private final byte[] buffer = new byte[Layout.BUFFER_BYTES];
@@ -35,16 +45,24 @@ public final class BackupWriter implements Closeable {
 
   private BackupWriter(OutputStream out, @Nullable PartialFile file) {
     this.out = new BufferedOutputStream(out, 64 << 10);
+    this.target = out;
     this.file = file;
   }
 
   /**
    * Writes to {@code FILE.partial}, which only its owner can read. {@link #finish} syncs it and
-   * renames it to {@code file}, replacing an earlier backup of that name.
+   * renames it to {@code file}, replacing an earlier backup of that name. A name that ends in
+   * {@code .gz} or {@code .tgz} gets gzip compression.
    */
   public static BackupWriter to(Path file) throws IOException {
     PartialFile partial = PartialFile.of(file);
-    return new BackupWriter(partial, partial);
+    boolean isCompressed = file.toString().toLowerCase(Locale.ROOT).matches("(?s).*\\.t?gz");
+    try {
+      return new BackupWriter(isCompressed ? Gzip.compressing(partial) : partial, partial);
+    } catch (IOException e) {
+      partial.close();
+      throw e;
+    }
   }
 
   /**
@@ -61,6 +79,19 @@ public final class BackupWriter implements Closeable {
    */
   public BackupWriter onProgress(Consumer<BackupProgress> listener) {
     layout.listener = Objects.requireNonNull(listener, "listener");
+    return this;
+  }
+
+  /**
+   * Leaves out these shards, such as a halted or lost one. The backup records that, and they are
+   * {@code LOST} in a cluster that is restored from it. Call this before the catalog is added,
+   * which must be at feature level 3 and list them.
+   */
+  public BackupWriter without(Set<Long> shards) {
+    if (!layout.isEmpty()) {
+      throw new IllegalStateException("call without(...) before the first group is added");
+    }
+    omitted.addAll(shards);
     return this;
   }
 
@@ -98,6 +129,9 @@ public final class BackupWriter implements Closeable {
     layout.requireComplete();
     end();
     if (file != null) {
+      if (target instanceof GZIPOutputStream compressed) {
+        compressed.finish();
+      }
       file.commit();
     }
     return layout.info();
@@ -119,9 +153,26 @@ public final class BackupWriter implements Closeable {
     }
   }
 
-  FileSink begin(BackupPart part) throws IOException {
+  private BackupPart withoutOmitted(BackupPart catalog) {
+    List<Long> listed = catalog.shards().orElse(List.of());
+    if (!Set.copyOf(listed).containsAll(omitted)) {
+      throw new IllegalArgumentException(
+          "cannot leave out shards %s: the backup would not hold all of them anyway; name only existing shards, in a backup of the whole service"
+              .formatted(omitted));
+    } else if (catalog.featureLevel() < LOST_LEVEL) {
+      throw new IllegalArgumentException(
+          "leaving out a shard needs feature level %s, and the catalog is at level %s; raise it, or back up the shards one by one"
+              .formatted(LOST_LEVEL, catalog.featureLevel()));
+    }
+    List<Long> held = listed.stream().filter(id -> !omitted.contains(id)).toList();
+    omitted.addAll(catalog.omitted());
+    return catalog.with(Optional.of(held), List.copyOf(omitted), catalog.source());
+  }
+
+  FileSink begin(BackupPart given) throws IOException {
     isUsable = false;
     boolean isFirst = layout.isEmpty();
+    BackupPart part = isFirst && !omitted.isEmpty() ? withoutOmitted(given) : given;
     layout.beginPart(part);
     if (isFirst) {
       writeText(Layout.HEADER, Layout.VERSION_PREFIX + Layout.VERSION + "\n");

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rules of the format that writer and reader share, applied to one backup as it passes: names,
- * their order, checksums and progress. docs/4-operate/backup.md describes them.
+ * their order, checksums and progress. docs/6-internals/backup-format.md describes them.
  *
  * <p><b>Threads.</b> One at a time.
  */

@@ -2,6 +2,8 @@
 package dev.balsa.raft.node;
 
 import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.host.ClusterRestore;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -118,12 +121,14 @@ final class Launch {
         .listener(listener);
   }
 
-  void restore(Backup backup, RestoreLayout layout) throws IOException {
+  RestoreResult restore(Backup backup, RestoreLayout layout, RestoreOptions choices)
+      throws IOException {
     if (directory == null || storage != null || bootstrap == null || seeds != null) {
       throw new IllegalArgumentException(
           "a restore needs self(...), storage(LogDirectory) and bootstrap(...) before it, and no join(...)");
     }
-    new ClusterRestore(backup, self, directory, machineDirectory, transport, options.repair())
+    return new ClusterRestore(
+            backup, choices, self, directory, machineDirectory, transport, options.repair())
         .run(bootstrap, token, layout);
   }
 
@@ -153,13 +158,19 @@ final class Launch {
   }
 
   private void openStorage() throws IOException {
+    OptionalLong restored = OptionalLong.empty();
     if (storage == null) {
       Objects.requireNonNull(directory);
       if (options.repair()) {
         directory = directory.withRepair();
       }
       if (!directory.isFormatted()) {
-        directory.format(clusterId(), self);
+        long own = clusterId();
+        if (bootstrap != null && options.repair()) {
+          restored =
+              ClusterRestore.findRestored(bootstrap, self, Objects.requireNonNull(transport));
+        }
+        directory.format(restored.orElse(own), self);
       }
       storage = directory.open();
     }
@@ -174,7 +185,7 @@ final class Launch {
               + "; give each member a directory of its own");
     }
     if (bootstrap != null) {
-      ClusterRestore.requireNotInterrupted(storage, bootstrap.clusterId(token));
+      ClusterRestore.requireNotInterrupted(storage, restored.orElse(bootstrap.clusterId(token)));
     }
   }
 

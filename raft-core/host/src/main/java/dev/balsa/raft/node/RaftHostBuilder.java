@@ -3,6 +3,8 @@ package dev.balsa.raft.node;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.Transport;
@@ -84,10 +86,11 @@ public final class RaftHostBuilder {
    * may follow at once, or in another process. For shards, use {@code Shards.restore}.
    *
    * <p>Do this on every founder, with the same backup, members and token. They determine the
-   * cluster id, so any other host is refused. Use a new token for each restore of one backup. A
-   * host that is added later must {@link #join}. So must one that is emptied later, unless it has
-   * {@link #transport} and the {@code repair} option set before this call: it then asks the other
-   * founders, and stays empty for its repair if the restored cluster has already run with it.
+   * cluster id, so any other host is refused. Use a new token for each restore of one backup, and
+   * end it in a rising number up to 999, so that fencing tokens rise too. A host that is added
+   * later must {@link #join}. One that is emptied later is repaired, if it has the {@code repair}
+   * option and another founder runs; to repeat this call there, set that option and {@link
+   * #transport} first.
    *
    * <p>After an interrupted restore the host does not start until it is repeated. After a finished
    * one, the same call does nothing.
@@ -97,6 +100,12 @@ public final class RaftHostBuilder {
    * @throws IllegalArgumentException if a setting is missing or invalid
    */
   public RaftHostBuilder restore(Backup backup) throws IOException {
+    var unused = restore(backup, RestoreOptions.DEFAULTS);
+    return this;
+  }
+
+  /** As {@link #restore(Backup)}, with options. Returns what it has done. */
+  public RestoreResult restore(Backup backup, RestoreOptions options) throws IOException {
     if (backup.info().isSharded()) {
       throw new BackupException(
           BackupException.Reason.UNSUITABLE, backup + " holds shards; use Shards.restore");
@@ -108,13 +117,20 @@ public final class RaftHostBuilder {
           RestoreLayout.Group everywhere = new RestoreLayout.Group(founders, Optional.empty());
           backup.info().parts().forEach(part -> groups.put(part.group(), everywhere));
           return groups;
-        });
+        },
+        options);
   }
 
   /** As {@link #restore(Backup)}, for groups that are not on every founder. */
   public RaftHostBuilder restore(Backup backup, RestoreLayout layout) throws IOException {
-    launch.restore(backup, layout);
+    var unused = restore(backup, layout, RestoreOptions.DEFAULTS);
     return this;
+  }
+
+  /** As {@link #restore(Backup, RestoreLayout)}, with options. Returns what it has done. */
+  public RestoreResult restore(Backup backup, RestoreLayout layout, RestoreOptions options)
+      throws IOException {
+    return launch.restore(backup, layout, options);
   }
 
   /** See {@link RaftNodeBuilder#requireAllFounders}; applies to every group but a new shard. */

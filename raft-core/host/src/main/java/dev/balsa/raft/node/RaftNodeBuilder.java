@@ -4,6 +4,8 @@ package dev.balsa.raft.node;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.node.host.GroupStart;
 import dev.balsa.raft.spi.DurableStateMachine;
 import dev.balsa.raft.spi.LogDirectory;
@@ -145,6 +147,12 @@ public final class RaftNodeBuilder<R> {
    * version is refused.
    */
   public RaftNodeBuilder<R> restore(Backup backup) throws IOException {
+    var unused = restore(backup, RestoreOptions.DEFAULTS);
+    return this;
+  }
+
+  /** As {@link #restore(Backup)}, with options. Returns what it has done. */
+  public RestoreResult restore(Backup backup, RestoreOptions options) throws IOException {
     BackupPart part = backup.part(group);
     if (stateMachine != null) {
       int supported = stateMachine.machineControl().map(MachineControl::supportedVersion).orElse(1);
@@ -153,11 +161,17 @@ public final class RaftNodeBuilder<R> {
             BackupException.Reason.TOO_NEW,
             "the backup has application version %s, and this state machine supports version %s; use the newer binary"
                 .formatted(part.applicationVersion(), supported));
+      } else if (part.isDurable() && !(stateMachine instanceof DurableStateMachine)) {
+        throw new BackupException(
+            BackupException.Reason.UNSUITABLE,
+            backup
+                + " holds a database, and this state machine is in memory; use a backup of this service");
       }
     }
-    launch.restore(
-        backup, founders -> Map.of(group, new RestoreLayout.Group(founders, Optional.empty())));
-    return this;
+    return launch.restore(
+        backup,
+        founders -> Map.of(group, new RestoreLayout.Group(founders, Optional.empty())),
+        options);
   }
 
   /**

@@ -11,10 +11,12 @@ import dev.balsa.raft.backup.BackupException.Reason;
 import dev.balsa.raft.lease.LeaseReads;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -218,5 +221,43 @@ class BackupFormatTest {
     Tar.writeHeader(out, LONG_NAME, size, TIME);
     assertThat(Tar.readHeader(new ByteArrayInputStream(out.toByteArray())))
         .isEqualTo(new Tar.Header(LONG_NAME, size));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"b.tar.gz", "b.TGZ"})
+  void compressedBackupIsReadByContentAndItsFaultsAreNamed(String name) throws IOException {
+    byte[] packed = Files.readAllBytes(write(name, database(1, Map.of("a", "rows", "b", ""))));
+    assertThat(new GZIPInputStream(new ByteArrayInputStream(packed)).readAllBytes())
+        .isEqualTo(small());
+    assertThat(Backup.open(Files.write(root.resolve("renamed"), packed)).info())
+        .isEqualTo(verify(small()));
+    for (int length = 0; length < packed.length; length++) {
+      assertThat(refusalOf(Arrays.copyOf(packed, length)).reason()).isEqualTo(Reason.TRUNCATED);
+    }
+    // The last bytes of the compressed data can have unused bits.
+    for (int at = 10; at < packed.length; at += at == packed.length - 11 ? 3 : 1) {
+      byte[] changed = packed.clone();
+      changed[at] ^= (byte) 0xff;
+      assertThat(refusalOf(changed).reason()).isIn(Reason.CORRUPT, Reason.TRUNCATED);
+    }
+    packed[packed.length - 6] ^= 1;
+    assertThat(refusalOf(packed).reason()).isEqualTo(Reason.CORRUPT);
+  }
+
+  @Test
+  void pipeIsCopiedUntilTheBackupIsClosed() throws IOException {
+    InputStream pipe =
+        new FilterInputStream(new ByteArrayInputStream(small())) {
+          @Override
+          public int available() throws IOException {
+            throw new IOException("Illegal seek");
+          }
+        };
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    Backup backup = Backup.open(pipe, root, progress -> {});
+    backup.extract(1, out);
+    assertThat(out.toByteArray()).isEqualTo(small());
+    backup.close();
+    assertThatThrownBy(() -> backup.extract(1, out)).isInstanceOf(NoSuchFileException.class);
   }
 }

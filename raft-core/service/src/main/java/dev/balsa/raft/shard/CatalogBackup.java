@@ -6,6 +6,7 @@ import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -58,6 +60,32 @@ final class CatalogBackup {
     }
   }
 
+  private static BackupPart.Source sourceOf(Cluster cluster, long origin) {
+    Membership catalog = cluster.members();
+    return new BackupPart.Source(catalog.originId(), origin, catalog.keepsOrigin());
+  }
+
+  /** A shard's image, whose part also names the service. */
+  static GroupImage withService(Cluster cluster, GroupImage shard) {
+    BackupPart part = shard.part().withSource(sourceOf(cluster, shard.part().source().origin()));
+    return new GroupImage() {
+      @Override
+      public BackupPart part() {
+        return part;
+      }
+
+      @Override
+      public void copyTo(FileSink sink) throws IOException {
+        shard.copyTo(sink);
+      }
+
+      @Override
+      public void close() throws IOException {
+        shard.close();
+      }
+    };
+  }
+
   private static GroupImage image(Cluster cluster) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
@@ -78,7 +106,9 @@ final class CatalogBackup {
             false,
             1,
             out.size(),
-            Optional.of(withData(cluster.catalog())));
+            Optional.of(withData(cluster.catalog())),
+            List.of(),
+            sourceOf(cluster, status.membership().originId()));
     return new GroupImage() {
       @Override
       public BackupPart part() {
@@ -115,6 +145,8 @@ final class CatalogBackup {
     Map<Long, Placement> rows = new TreeMap<>();
     Map<Long, RestoreLayout.Group> groups = new TreeMap<>();
     Set<Long> restored = new TreeSet<>(withData(old));
+    Set<Long> omitted = Set.copyOf(backup.info().omitted());
+    Map<Long, Inventory> lost = new TreeMap<>();
     old.shards.forEach(
         (id, shard) -> {
           List<Long> hosts = placement.getOrDefault(id, List.of());
@@ -131,13 +163,20 @@ final class CatalogBackup {
                   hasData ? new TreeSet<>(hosts) : Set.of(),
                   shard.version(),
                   ""));
-          if (hasData) {
+          if (omitted.contains(id)) {
+            // Its hosts wait for a leader that does not exist, and never found it empty.
+            lost.put(
+                id,
+                new Inventory(
+                    old.inventory(id).configuration(), new TreeSet<>(hosts), Map.of(), List.of()));
+          } else if (hasData) {
             groups.put(id, new RestoreLayout.Group(Cluster.sharedMembers(hosts), Optional.empty()));
           }
         });
     // What it knew of hosts and their replicas concerns the old cluster.
     old.restoreState(
-        new Catalog.Image(new Catalog.State(rows, Set.of(), Set.of()), Catalog.Extension.NONE));
+        new Catalog.Image(
+            new Catalog.State(rows, Set.of(), Set.of()), new Catalog.Extension(lost, false)));
     groups.put(
         Shards.CATALOG_GROUP, new RestoreLayout.Group(founders, Optional.of(old.snapshot())));
     return groups;
@@ -159,7 +198,11 @@ final class CatalogBackup {
     Catalog catalog = new Catalog(Integer.MAX_VALUE);
     catalog.restore(backup.catalog());
     List<Long> others =
-        backup.info().parts().stream().skip(1).map(BackupPart::group).sorted().toList();
+        Stream.concat(
+                backup.info().parts().stream().skip(1).map(BackupPart::group),
+                part.omitted().stream())
+            .sorted()
+            .toList();
     if (!others.equals(withData(catalog))) {
       throw new BackupException(
           BackupException.Reason.UNSUITABLE,

@@ -101,6 +101,22 @@ sealed interface Change {
       List<Long> replicas)
       implements OfInventory {}
 
+  /**
+   * As {@link Restore}, but the shard may be deleted or have data. Its other hosts stop their
+   * replicas until {@code host} serves the restored one. Needs feature level 4.
+   */
+  record Replace(
+      long shard,
+      long operation,
+      Configuration recorded,
+      Founding founding,
+      List<Long> replicas,
+      long host)
+      implements OfInventory {}
+
+  /** A host has stopped its replica for this {@link Replace}. Needs feature level 4. */
+  record Stopped(long shard, long operation, long host) implements OfInventory {}
+
   record SetEmpty(long shard, long host, boolean isEmpty) implements OfInventory {}
 
   /** A host's leftover, or that it has none any more. */

@@ -46,7 +46,15 @@ record InventoryCommands(Catalog catalog) {
         throw changedMeanwhile(id);
       }
       place(id, Configuration.announced(restore.founding()), restore.replicas(), index);
+    } else if (change instanceof Change.Replace replace) {
+      replace(replace, index);
+    } else if (change instanceof Change.Stopped stopped
+        && stopped.operation() == operation
+        && catalog.restorerOf(id) != 0) {
+      catalog.put(id, inventory.withEmpty(stopped.host(), true));
     } else if (change instanceof Change.SetEmpty set
+        // Otherwise a late report could count as the confirmation that a replica has stopped.
+        && (catalog.restorerOf(id) == 0 || catalog.restorerOf(id) == set.host())
         && catalog.live(id).hosts().contains(set.host())) {
       catalog.put(id, inventory.withEmpty(set.host(), set.isEmpty()));
     } else if (change instanceof Change.Stored stored) {
@@ -54,6 +62,23 @@ record InventoryCommands(Catalog catalog) {
     } else if (change instanceof Change.Decided decided) {
       decide(decided, inventory);
     }
+  }
+
+  private void replace(Change.Replace replace, long index) {
+    long id = replace.shard();
+    Placement shard = catalog.known(id);
+    if (replace.operation() != shard.operation()
+        || !replace.recorded().equals(catalog.inventory(id).configuration())) {
+      throw changedMeanwhile(id);
+    }
+    replace.replicas().forEach(catalog::requireNotRemoved);
+    catalog.put(id, shard.in(Phase.READY));
+    place(id, Configuration.announced(replace.founding()), replace.replicas(), index);
+    catalog.put(
+        id,
+        catalog
+            .known(id)
+            .with(index, Phase.READY, new Placement.Move(replace.host(), replace.host(), 0)));
   }
 
   private void resize(Change.Resize resize, long index) {

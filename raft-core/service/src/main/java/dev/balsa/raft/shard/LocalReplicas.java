@@ -82,10 +82,13 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
     running.forEach(
         (id, replica) -> {
           Founding recorded = cluster.catalog().inventory(id).configuration().founding();
+          Founding own = replica.node().status().membership().founding();
           if (replica.node().haltedEntry().isPresent()
               || replica.node().isRestoring()
               || !withdrawalOf(replica).isEmpty()
-              || replica.node().status().membership().founding().supersedes(recorded)) {
+              || own.supersedes(recorded)
+              // A restored shard can report its members before it has drawn a founding id.
+              || (recorded.isNone() && !own.isNone() && cluster.keepsInventory())) {
             found.add(id);
           }
         });

@@ -3,16 +3,24 @@ package dev.balsa.raft.shard;
 
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupPart;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.shard.ShardInfo.Phase;
+import dev.balsa.raft.spi.DurableStateMachine;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Restores one lost shard on this host. The catalog first records the new founding, so that two
+ * Restores one shard on this host. The catalog first records the new founding, so that two
  * restores, or a restore and a returning replica, never both serve. The shard stays lost until the
  * new founding's leader reports, so an interrupted restore can be repeated on any of its hosts.
  *
@@ -24,29 +32,169 @@ record ShardRestore(
     Administration calls,
     LocalReplicas<?, ?> replicas,
     ReplicaReconciler<?, ?> reconciler) {
-  CompletableFuture<ShardInfo> restore(long id, Backup backup, Set<Long> stoppedHosts) {
+  private static final Logger LOG = LoggerFactory.getLogger(Shards.class);
+  private static final int REPLACE_LEVEL = 4;
+
+  CompletableFuture<ShardInfo> restore(
+      long id, Backup backup, Set<Long> stoppedHosts, RestoreOptions options) {
     return calls.withInventory(
         "restoring a shard",
         task -> {
-          Placement shard = cluster.catalog().live(id);
+          Placement shard = cluster.catalog().known(id);
           Inventory inventory = cluster.catalog().inventory(id);
+          Configuration recorded = inventory.configuration();
           BackupPart part = suitablePart(id, backup);
-          requireLost(id, shard, stoppedHosts);
-          Founding founding = successor(inventory.configuration(), part);
-          calls.propose(
-              task,
-              new Change.Restore(
-                  id,
-                  shard.operation(),
-                  inventory.configuration(),
-                  inventory.empty(),
-                  founding,
-                  nextHosts(id, shard)),
-              none ->
+          requireOwn(part, recorded.founding(), options);
+          Founding founding = successor(recorded, Math.max(part.index(), options.floorIndex()));
+          Runnable copy =
+              () ->
                   task.then(
                       reconciler.whileStopped(id, () -> copy(id, backup, founding)),
-                      done -> awaitServing(task, id, founding)));
+                      done -> awaitServing(task, id, founding));
+          if (shard.phase() == Phase.DELETED
+              || cluster.catalog().restorerOf(id) != 0
+              || (options.isReplacing() && !cluster.isLost(id))) {
+            requireReplaceable(id, shard, stoppedHosts, founding);
+            Change replace =
+                new Change.Replace(
+                    id,
+                    shard.operation(),
+                    recorded,
+                    founding,
+                    nextHosts(id, wantedHosts(shard, recorded)),
+                    cluster.self());
+            calls.propose(task, replace, none -> awaitStopped(task, id, founding, copy));
+          } else {
+            requireLost(id, shard, stoppedHosts);
+            Change restore =
+                new Change.Restore(
+                    id,
+                    shard.operation(),
+                    recorded,
+                    inventory.empty(),
+                    founding,
+                    nextHosts(id, shard.replicas()));
+            calls.propose(task, restore, none -> copy.run());
+          }
         });
+  }
+
+  /** Refuses the data of another service, or of an earlier shard with this id. */
+  private void requireOwn(BackupPart part, Founding shard, RestoreOptions options) {
+    BackupPart.Source source = part.source();
+    Membership catalog = cluster.members();
+    boolean isForeign = source.service() != 0 && source.service() != catalog.originId();
+    // Below feature level 4 an id changes with each founding, so a difference may prove nothing.
+    boolean isCertain =
+        source.isPermanent()
+            || isFirst(catalog.founding())
+            || part.clusterId() == cluster.host().clusterId();
+    if (options.service() != 0 && source.service() != 0 && options.service() != source.service()) {
+      throw Catalog.invalid(
+          "the backup is of service %s, not of service %016x; use another backup"
+              .formatted(source.serviceText(), options.service()));
+    } else if ((isForeign && options.service() != 0)
+        || (!shard.isNone() && source.origin() == shard.id())) {
+      return;
+    } else if (isForeign && isCertain) {
+      throw Catalog.invalid(
+          "the backup is of service %s, and this is service %016x; use a backup of this service, or name the other with --service or RestoreOptions.ofService"
+              .formatted(source.serviceText(), catalog.originId()));
+    } else if (source.origin() != 0 && isFirst(shard)) {
+      throw Catalog.invalid(
+          "the backup holds another shard that also had the id %s; use a backup from after this one was created"
+              .formatted(part.group()));
+    } else if (isForeign || source.service() == 0) {
+      LOG.warn(
+          "shard {}: cannot check that the backup (service id {}) is of this service",
+          part.group(),
+          source.serviceText());
+    }
+  }
+
+  /** Whether the group began empty with this founding, whose id is then its origin. */
+  private static boolean isFirst(Founding founding) {
+    return founding.index() == 1;
+  }
+
+  private void requireReplaceable(
+      long id, Placement shard, Set<Long> stoppedHosts, Founding founding) {
+    if (cluster.wantedLevel() < REPLACE_LEVEL) {
+      throw Catalog.invalid(
+          "restoring a deleted or live shard needs feature level %s, and the catalog is at level %s; upgrade all hosts and raise the level"
+              .formatted(REPLACE_LEVEL, cluster.wantedLevel()));
+    }
+    // Such a host could go on serving the old data beside the restored shard.
+    List<Long> unconfirmed =
+        Stream.concat(
+                shard.hosts().stream(),
+                shard.obsolete().keySet().stream().filter(host -> shard.phase() == Phase.DELETED))
+            .filter(
+                host ->
+                    cluster.members().contains(host)
+                        && !cluster.host().isReachable(host)
+                        && !stoppedHosts.contains(host))
+            .sorted()
+            .toList();
+    if (!unconfirmed.isEmpty()) {
+      throw Catalog.invalid(
+          "the unreachable hosts %s may still run shard %s; start them, or confirm that they are stopped"
+              .formatted(unconfirmed, id));
+    }
+    Shards.Replica<?, ?> own = replicas.get(id);
+    Founding running = own == null ? Founding.NONE : own.node().status().membership().founding();
+    // The restore would stop all replicas, and then be unable to replace them.
+    if (shard.phase() == Phase.CREATING
+        || (!running.isNone() && !cluster.isLost(id) && !founding.supersedes(running))) {
+      throw new ShardException(
+          ShardException.Reason.BUSY,
+          "the catalog has not recorded the founding of shard "
+              + id
+              + "; wait for its leader, or delete the shard and restore it then");
+    }
+  }
+
+  /** A deleted shard gets as many replicas as it had: here, and on its former hosts. */
+  private List<Long> wantedHosts(Placement shard, Configuration recorded) {
+    if (shard.phase() != Phase.DELETED) {
+      return shard.hosts();
+    }
+    return Stream.concat(
+            Stream.of(cluster.self()),
+            recorded.members().stream().filter(cluster.host()::isReachable))
+        .distinct()
+        .limit(Math.max(1, recorded.members().size()))
+        .toList();
+  }
+
+  private void awaitStopped(
+      Dispatcher.Task<ShardInfo> task, long id, Founding founding, Runnable next) {
+    BooleanSupplier timeout = cluster.timeouts(2);
+    task.await(
+        id,
+        () -> {
+          requireCurrent(id, founding);
+          Set<Long> stopped = cluster.catalog().inventory(id).empty();
+          List<Long> running =
+              cluster.catalog().known(id).hosts().stream()
+                  .filter(host -> host != cluster.self() && !stopped.contains(host))
+                  .toList();
+          if (!running.isEmpty() && timeout.getAsBoolean()) {
+            throw new OutcomeUnknownException(
+                "shard %s stays lost until its restore is repeated: hosts %s have not stopped their replicas; if they are down, confirm that they are stopped"
+                    .formatted(id, running));
+          }
+          return running.isEmpty();
+        },
+        () -> task.then(saveState(id), done -> next.run()));
+  }
+
+  /** The restore drops the log and sets the snapshot aside, so that should have the last writes. */
+  private CompletableFuture<?> saveState(long id) {
+    Shards.Replica<?, ?> own = replicas.get(id);
+    return own == null
+        ? CompletableFuture.completedFuture(true)
+        : own.node().takeSnapshot().handle((index, failure) -> true);
   }
 
   private BackupPart suitablePart(long id, Backup backup) {
@@ -66,6 +214,14 @@ record ShardRestore(
                   RaftHost.supportedFeatureLevel(),
                   cluster.node().applicationVersion()));
     }
+    Shards.Replica<?, ?> own = replicas.get(id);
+    if (part.isDurable()
+        && (cluster.host().machineDirectory().isEmpty()
+            || (own != null && !(own.machine() instanceof DurableStateMachine)))) {
+      throw Catalog.invalid(
+          "the backup holds a database, and shard %s is in memory; use a backup of this service"
+              .formatted(id));
+    }
     return part;
   }
 
@@ -78,7 +234,7 @@ record ShardRestore(
     List<Long> reachable = holders.stream().filter(cluster.host()::isReachable).toList();
     if (!reachable.isEmpty()) {
       throw Catalog.invalid(
-          "shard %s is not lost: hosts %s hold its data. If it has no quorum, recover it instead"
+          "shard %s is not lost: hosts %s hold its data. If it has no quorum, recover it instead; to give up that data, pass --replace or RestoreOptions.replacing"
               .formatted(id, reachable));
     } else if (!stoppedHosts.containsAll(holders)) {
       throw Catalog.invalid(
@@ -87,10 +243,10 @@ record ShardRestore(
     }
   }
 
-  private List<Long> nextHosts(long id, Placement shard) {
+  private List<Long> nextHosts(long id, List<Long> wanted) {
     List<Long> hosts =
-        shard.replicas().stream()
-            .filter(host -> cluster.members().contains(host) && cluster.host().isReachable(host))
+        wanted.stream()
+            .filter(host -> cluster.hostIds().contains(host) && cluster.host().isReachable(host))
             .toList();
     if (!hosts.isEmpty() && !hosts.contains(cluster.self())) {
       throw new ShardException(
@@ -106,11 +262,13 @@ record ShardRestore(
     return hosts.isEmpty() ? List.of(cluster.self()) : hosts;
   }
 
-  private Founding successor(Configuration recorded, BackupPart part) {
+  private Founding successor(Configuration recorded, long floor) {
     long seed = cluster.host().self().incarnation() ^ cluster.node().clock().nanoTime();
     // The catalog has no founding for a shard that was lost before its leader could report one.
     Founding old = recorded.founding().isNone() ? new Founding(seed | 1, 1) : recorded.founding();
-    return old.successor(Math.max(part.index(), recorded.id().index()), seed);
+    // A shard that a restored cluster's backup left out has never reached that cluster's indexes.
+    long highest = Math.max(recorded.id().index(), cluster.members().founding().index());
+    return old.successor(Math.max(floor, highest), seed);
   }
 
   private CompletableFuture<?> copy(long id, Backup backup, Founding founding) {

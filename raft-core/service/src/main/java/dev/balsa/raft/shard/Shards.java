@@ -5,6 +5,8 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupInfo;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.HaltedEntry;
@@ -431,6 +433,16 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     }
   }
 
+  private static RaftException withOmissionHint(RaftException failure, long shard) {
+    return failure instanceof ShardException e
+            && (e.reason() == Reason.LOST || e.reason() == Reason.HALTED)
+        ? new ShardException(
+            e.reason(),
+            "%s. To back up the other shards, use BackupWriter.without(Set.of(%sL))"
+                .formatted(e.getMessage(), shard))
+        : failure;
+  }
+
   private void add(BackupWriter writer, long group, @Nullable PartSource others)
       throws IOException {
     GroupImage image;
@@ -438,7 +450,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       image = GroupImage.await(capture(group));
     } catch (RaftException e) {
       if (others == null) {
-        throw e;
+        throw withOmissionHint(e, group);
       }
       try (InputStream part = others.open(group)) {
         writer.add(part);
@@ -458,7 +470,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public CompletableFuture<GroupImage> capture(long group) {
     return group == CATALOG_GROUP
         ? CatalogBackup.capture(cluster)
-        : replica(group).thenCompose(replica -> replica.node().capture());
+        : replica(group)
+            .thenCompose(replica -> replica.node().capture())
+            .thenApply(image -> CatalogBackup.withService(cluster, image));
   }
 
   /**
@@ -472,23 +486,45 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     return host.restore(backup, founders -> CatalogBackup.layout(backup, founders));
   }
 
+  /** As {@link #restore(RaftHostBuilder, Backup)}, with options. Returns what it has done. */
+  public static RestoreResult restore(RaftHostBuilder host, Backup backup, RestoreOptions options)
+      throws IOException {
+    return host.restore(backup, founders -> CatalogBackup.layout(backup, founders), options);
+  }
+
   /**
-   * Restores a {@linkplain ShardInfo.Phase#LOST lost} shard while the others serve. <b>Its writes
-   * since the backup are gone.</b> It gets a new founding, which its old replicas cannot join, and
-   * is placed on those of its hosts that are reachable. Call this on one of them, or on any host if
-   * there is none. Completes when it serves here; the other hosts then copy it and vote. An
-   * interrupted restore leaves the shard lost, and can be repeated. Needs feature level 3.
+   * Restores a {@linkplain ShardInfo.Phase#LOST lost} or deleted shard while the others serve.
+   * <b>Its writes since the backup are gone.</b> It gets a new founding, which its old replicas
+   * cannot join, and is placed on those of its hosts that are reachable. Call this on one of them,
+   * or on any host if there is none. Completes when it serves here; the other hosts then copy it
+   * and vote. An interrupted restore leaves the shard lost, and can be repeated. Needs feature
+   * level 3, or 4 for a deleted shard.
    *
    * <p>Fails with {@code INVALID} if a host may have the shard's data, or if the backup lacks the
-   * shard or is too new.
+   * shard, is too new or is of another service.
    *
    * @param backup of all shards or of this one, in a file on this host
    * @param stoppedHosts unreachable hosts of the shard whose data is given up; normally empty.
    *     <b>They must be stopped:</b> nothing can fence them across a partition
    */
   public CompletableFuture<ShardInfo> restore(long shard, Backup backup, Set<Long> stoppedHosts) {
+    return restore(shard, backup, stoppedHosts, RestoreOptions.DEFAULTS);
+  }
+
+  /**
+   * As {@link #restore(long, Backup, Set)}, with options. With {@link RestoreOptions#replacing} it
+   * also restores a live or halted shard, once every reachable host has stopped its replica and all
+   * others are in {@code stoppedHosts}. The replaced state is set aside. That needs feature level
+   * 4.
+   */
+  public CompletableFuture<ShardInfo> restore(
+      long shard, Backup backup, Set<Long> stoppedHosts, RestoreOptions options) {
     return new ShardRestore(cluster, administration, replicas, reconciler)
-        .restore(shard, Objects.requireNonNull(backup, "backup"), Set.copyOf(stoppedHosts));
+        .restore(
+            shard,
+            Objects.requireNonNull(backup, "backup"),
+            Set.copyOf(stoppedHosts),
+            Objects.requireNonNull(options, "options"));
   }
 
   /** The catalog as this host has it, for a diagnosis. Needs no quorum, and does not block. */

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.backup.Backup;
+import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.Members;
@@ -15,6 +18,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
@@ -36,6 +40,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShardBackupTest {
   @TempDir Path root;
   private Hosts hosts = new Hosts();
+  private String token = "new";
+  private RestoreOptions options = RestoreOptions.DEFAULTS;
 
   private record Directory(Hosts hosts, long id, long incarnation) implements LogDirectory {
     @Override
@@ -55,9 +61,9 @@ class ShardBackupTest {
     }
   }
 
-  private Backup backUp() throws IOException {
+  private Backup backUp(Long... omitted) throws IOException {
     Path file = Files.createTempFile(root, "backup", ".tar");
-    try (BackupWriter writer = BackupWriter.to(file)) {
+    try (BackupWriter writer = BackupWriter.to(file).without(Set.of(omitted))) {
       add(writer, 1, Shards.CATALOG_GROUP);
       for (long shard : writer.missingShards()) {
         add(writer, hosts.await(hosts.on(1).info(shard)).replicas().get(0), shard);
@@ -82,8 +88,9 @@ class ShardBackupTest {
       hosts.addresses.put(id, "new" + id);
       hosts.versions.put(id, backup.part(Shards.CATALOG_GROUP).applicationVersion());
       Directory directory = new Directory(hosts, id, 500 + id);
-      Shards.restore(
-          RaftHost.builder().self(id).storage(directory).bootstrap(hosts.founders, "new"), backup);
+      var host = RaftHost.builder().self(id).storage(directory).bootstrap(hosts.founders, token);
+      assertThat(Shards.restore(host, backup, options)).isEqualTo(RestoreResult.RESTORED);
+      assertThat(Shards.restore(host, backup, options)).isEqualTo(RestoreResult.UNCHANGED);
       directory.open();
     }
     hosts.startAll();
@@ -354,5 +361,164 @@ class ShardBackupTest {
     Backup backup = backUp();
     assertThatThrownBy(() -> RaftHost.builder().restore(backup))
         .hasMessageContaining("use Shards.restore");
+  }
+
+  private static final RestoreOptions REPLACING = RestoreOptions.DEFAULTS.replacing();
+
+  @Test
+  void deletedShardIsRestoredOnItsHosts() throws IOException {
+    Backup backup = backUpAndWrite();
+    hosts.await(hosts.on(1).delete(8));
+    add(1, SHARD, 3);
+    hosts.await(hosts.on(3).restore(8, backup, Set.of()));
+    assertRestoredOnBoth();
+    hosts.assertPlaced(3, List.of(1L, 2L, 3L));
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas())).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void liveOrHaltedShardIsReplacedAfterItsReplicasHaveStopped(boolean isHalted) throws IOException {
+    Backup backup = backUpAndWrite();
+    var own = hosts.await(hosts.on(3).replica(8));
+    var other = hosts.await(hosts.on(4).replica(8));
+    if (isHalted) {
+      own.machine().isBroken = true;
+      other.machine().isBroken = true;
+      var unused = TypedClient.of(Leases.COMMANDS, own.node()).propose(new Leases.Add(1));
+      hosts.runUntil(() -> own.node().haltedEntry().isPresent());
+      hosts.machines =
+          version ->
+              new Leases(version) {
+                @Override
+                protected Long apply(Command command, long index) {
+                  isBroken = command.equals(new Add(1)) && total == 25;
+                  return super.apply(command, index);
+                }
+              };
+    }
+    var restored = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+    hosts.runUntil(() -> hosts.running.get(3L).find(8).isEmpty());
+    assertThat(hosts.running.get(4L).find(8)).isEmpty();
+    hosts.await(restored);
+    assertRestoredOnBoth();
+  }
+
+  @Test
+  void liveShardIsNotReplacedWhileAHostMayRunIt() throws IOException {
+    Backup backup = backUpAndWrite();
+    hosts.crash(4);
+    hosts.run(4_000);
+    hosts.assertRefused(
+        hosts.on(3).restore(8, backup, Set.of(), REPLACING),
+        ShardException.Reason.INVALID,
+        "hosts [4] may still run");
+    assertThat(hosts.await(hosts.on(3).restore(8, backup, Set.of(4L), REPLACING)).replicas())
+        .containsExactly(3L);
+    hosts.startAll();
+    assertThat(add(3, 8, 1)).isEqualTo(21);
+    assertThat(hosts.await(hosts.on(1).unexpectedReplicas()))
+        .map(UnexpectedReplica::host)
+        .containsExactly(4L);
+  }
+
+  @Test
+  void deletedShardIsNotRestoredBelowLevel4() throws IOException {
+    hosts.featureLevel = 3;
+    Backup backup = backUpAndWrite();
+    hosts.await(hosts.on(1).delete(8));
+    hosts.assertRefused(
+        hosts.on(3).restore(8, backup, Set.of()), ShardException.Reason.INVALID, "level 4");
+  }
+
+  @Test
+  @Tag("slow")
+  void replacementThatIsKilledAtAnyStepCanBeRepeated() throws IOException {
+    boolean wasDone = false;
+    for (int steps = 1; !wasDone; steps += 1 + steps / 4) {
+      hosts = new Hosts();
+      Backup backup = backUpAndWrite();
+      var killed = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+      for (int i = 0; i < steps; i++) {
+        hosts.step();
+      }
+      wasDone = killed.isDone();
+      hosts.restart(3);
+      hosts.run(8_000);
+      hosts.await(hosts.on(3 + steps % 2).restore(8, backup, Set.of(), REPLACING));
+      assertRestoredOnBoth();
+    }
+  }
+
+  @Test
+  void serviceIdSurvivesRestoresUnlessANewOneIsAskedFor() throws IOException {
+    Backup first = backUpAndWrite();
+    String service = first.info().source().serviceText();
+    options = RestoreOptions.DEFAULTS.ofService("abc");
+    assertThatThrownBy(() -> restore(first, 1))
+        .isInstanceOf(BackupException.class)
+        .hasMessageContaining(service);
+
+    options = RestoreOptions.DEFAULTS.ofService(service);
+    restore(first, 1, 2, 3, 4);
+    assertThat(backUp().info().source()).isEqualTo(first.info().source());
+    hosts.await(hosts.on(3).restore(8, first, Set.of(), REPLACING));
+
+    options = RestoreOptions.DEFAULTS.asNewService();
+    restore(first, 1, 2, 3, 4);
+    assertThat(backUp().info().source().service()).isNotIn(0L, first.info().source().service());
+    hosts.assertRefused(
+        hosts.on(3).restore(8, first, Set.of(), REPLACING),
+        ShardException.Reason.INVALID,
+        "is of service " + service);
+    hosts.await(hosts.on(3).restore(8, first, Set.of(), REPLACING.ofService(service)));
+    assertRestoredOnBoth();
+  }
+
+  @Test
+  void earlierShardWithTheSameIdIsRefused() throws IOException {
+    hosts.begin();
+    Backup before = backUp();
+    hosts.await(hosts.on(1).create(8, Set.of(3L)));
+    Backup after = backUp();
+    restore(before, 1, 2, 3);
+    hosts.await(hosts.on(1).create(8, Set.of(3L)));
+    hosts.run(1_000);
+    hosts.assertRefused(
+        hosts.on(3).restore(8, after, Set.of(), REPLACING),
+        ShardException.Reason.INVALID,
+        "another shard");
+  }
+
+  @Test
+  void omittedShardIsLostAfterTheRestore() throws IOException {
+    Backup whole = backUpAndWrite();
+    assertThatThrownBy(() -> backUp(9L)).hasMessageContaining("cannot leave out shards [9]");
+    Backup partial = backUp(8L);
+    assertThat(partial.info().omitted()).containsExactly(8L);
+    restore(partial, 1, 2, 3, 4);
+    assertThat(hosts.await(hosts.on(1).info(8)).phase()).isEqualTo(ShardInfo.Phase.LOST);
+    hosts.assertRefused(hosts.on(3).replica(8), ShardException.Reason.LOST, "is lost");
+    hosts.await(hosts.on(3).restore(8, whole, Set.of()));
+    assertRestoredOnBoth();
+  }
+
+  @Test
+  void fencingTokensRiseWithTheTokensNumberAndTheFloor() throws IOException {
+    hosts.begin();
+    Backup backup = backUp();
+    long term = 0;
+    long index = 0;
+    for (String next : List.of("restore-9", "restore-10", "restore-11", "unnumbered")) {
+      token = next;
+      options = next.equals("unnumbered") ? options.above(term, index) : options;
+      restore(backup, 1);
+      assertThat(hosts.node(1).readyTerm()).isGreaterThan(term);
+      assertThat(hosts.node(1).status().snapshotIndex()).isGreaterThan(index);
+      // A replacement skips indexes as a recovery does.
+      hosts.await(hosts.on(1).restore(SHARD, backup, Set.of(), REPLACING));
+      term = hosts.node(1).readyTerm();
+      index = hosts.node(1).status().last().index();
+    }
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.GroupImage;
+import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.TemporaryDirectory;
 import dev.balsa.remote.Authorizer.Action;
@@ -124,6 +125,9 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
   private void restore(RestoreChunk first, Transfer transfer, ServerCallStreamObserver<Empty> out)
       throws IOException {
     Shards<?, ?, ?> shards = groups.requireShards();
+    RestoreOptions options =
+        new RestoreOptions(
+            first.getService(), false, first.getReplace(), first.getMinTerm(), first.getMinIndex());
     Path data = Objects.requireNonNull(groups.host()).machineDirectory().orElse(null);
     try (TemporaryDirectory upload = TemporaryDirectory.create(data, /* isForCode= */ false)) {
       Path file = Files.createFile(upload.path().resolve("upload.tar"));
@@ -138,7 +142,8 @@ final class BackupService extends BackupsGrpc.BackupsImplBase {
       out.request(WAITING_CHUNKS);
       store(transfer, file, limit);
       shards
-          .restore(first.getShard(), Backup.open(file), Set.copyOf(first.getStoppedHostsList()))
+          .restore(
+              first.getShard(), Backup.open(file), Set.copyOf(first.getStoppedHostsList()), options)
           .join();
     }
     out.onNext(Empty.getDefaultInstance());

@@ -5,6 +5,8 @@ import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupException;
 import dev.balsa.raft.backup.BackupPart;
 import dev.balsa.raft.backup.FileSink;
+import dev.balsa.raft.backup.RestoreOptions;
+import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
@@ -33,7 +35,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,6 +58,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 public record ClusterRestore(
     Backup backup,
+    RestoreOptions options,
     long self,
     LogDirectory directory,
     @Nullable Path machineRoot,
@@ -69,6 +76,14 @@ public record ClusterRestore(
 
   private static final int ID_HASH_BITS = 40;
 
+  private static final Pattern TOKEN_NUMBER = Pattern.compile("(?<!\\d)\\d{1,3}$");
+
+  /** Eight generations of indexes: one for a restore, and seven for recoveries after it. */
+  private static final long RESTORE_STRIDE = 8L << 46;
+
+  /** Above this index no strides are added, so that the log can still grow. */
+  private static final long MAX_STRIDE_INDEX = 1L << 61;
+
   /**
    * Refuses a founder whose restore was killed between formatting the log and marking it, so that
    * only its cluster id shows the restore. Such founders would begin the cluster without its data.
@@ -83,17 +98,30 @@ public record ClusterRestore(
   }
 
   /** Changes nothing before every check has passed. */
-  public void run(Members founders, String token, RestoreLayout layout) throws IOException {
+  public RestoreResult run(Members founders, String token, RestoreLayout layout)
+      throws IOException {
     if (!founders.addresses().containsKey(self)) {
       throw new IllegalArgumentException(
           "member %s is not among the founders %s; name it there, or let it join the restored cluster"
               .formatted(self, founders.addresses().keySet()));
     }
-    long hash = founders.clusterId(token + "\0restored from " + backup.info().id());
+    requireService();
+    long gap = gapOf(token);
+    // All that the first snapshots depend on. A backup that an earlier release can restore gets the
+    // same id there.
+    String choices =
+        gap == 0 && options.floorIndex() == 0
+            ? ""
+            : "\0" + gap + " " + options.floorIndex() + " " + options.isNewService();
+    long hash = founders.clusterId(token + "\0restored from " + backup.info().id() + choices);
     long clusterId = (ID_TAG << ID_HASH_BITS) | (hash & ((1L << ID_HASH_BITS) - 1));
     boolean isFormatted = directory.isFormatted();
     if (isFormatted && isRestored(clusterId)) {
-      return;
+      LOG.info(
+          "member {}: {} was restored here earlier, so nothing is changed and later writes remain",
+          MemberId.text(self),
+          backup);
+      return RestoreResult.UNCHANGED;
     } else if (!isFormatted && machineRoot != null) {
       RestoredFiles.requireEmpty(machineRoot);
     }
@@ -104,10 +132,13 @@ public record ClusterRestore(
       RestoreLayout.Group group = groups.get(part.group());
       if (group != null && group.members().addresses().containsKey(self)) {
         RestoredFiles.requirePlace(machineRoot, part);
-        own.put(part.group(), firstSnapshot(part, group.members(), clusterId));
+        own.put(part.group(), firstSnapshot(part, group.members(), clusterId, gap));
       }
     }
-    boolean isLost = mayRepair && hasRunBefore(founders, clusterId);
+    // With the backup's state, an emptied host could not be repaired in a group that has since left
+    // it, or of which it is the only voter.
+    boolean isLost =
+        mayRepair && findCluster(founders, self, transport, id -> id == clusterId).isPresent();
     if (!isFormatted) {
       directory.format(clusterId, self);
     }
@@ -119,7 +150,7 @@ public record ClusterRestore(
             MemberId.text(self),
             backup);
         log.store(state.replacing(own.keySet()));
-        return;
+        return RestoreResult.LEFT_FOR_REPAIR;
       }
       // Started with only some of its groups, the host would found the others again, empty.
       mark(log, true);
@@ -132,26 +163,67 @@ public record ClusterRestore(
       begin(log, own);
       mark(log, false);
     }
+    LOG.info(
+        "member {}: restored {} of service {}",
+        MemberId.text(self),
+        backup,
+        backup.info().source().serviceText());
+    if (!backup.info().omitted().isEmpty()) {
+      LOG.warn(
+          "{} leaves out shards {}, so they are LOST until each is restored or deleted",
+          backup,
+          backup.info().omitted());
+    }
+    return RestoreResult.RESTORED;
+  }
+
+  private void requireService() throws BackupException {
+    BackupPart.Source source = backup.info().source();
+    if (source.service() == 0) {
+      LOG.warn("{} has no service id; make sure that it is a backup of this service", backup);
+    } else if (options.service() != 0 && options.service() != source.service()) {
+      throw new BackupException(
+          BackupException.Reason.UNSUITABLE,
+          "%s is a backup of service %s, not of service %016x; use another backup"
+              .formatted(backup, source.serviceText(), options.service()));
+    }
   }
 
   /**
-   * Whether this host was emptied after this very restore. With the backup's state it could not be
-   * repaired in a group that has since left it, or of which it is the only voter.
+   * How many indexes to skip, so that fencing tokens exceed those of recoveries since the backup,
+   * and those of restores whose token ends in a lower number. Founders share nothing else that
+   * rises.
    */
-  private boolean hasRunBefore(Members founders, long clusterId) {
+  private long gapOf(String token) {
+    Matcher number = TOKEN_NUMBER.matcher(token);
+    long restores = number.find() ? Long.parseLong(number.group()) : 0;
+    return backup.info().source().isPermanent() ? (restores + 1) * RESTORE_STRIDE : 0;
+  }
+
+  /**
+   * The restored cluster that this emptied founder belongs to, if another founder says so. Its id
+   * cannot be derived without the backup.
+   */
+  public static OptionalLong findRestored(Members founders, long self, Transport transport) {
+    return findCluster(founders, self, transport, id -> id >>> ID_HASH_BITS == ID_TAG);
+  }
+
+  /** A cluster that has already run with another directory of this member. */
+  private static OptionalLong findCluster(
+      Members founders, long self, @Nullable Transport transport, LongPredicate isWanted) {
     for (Map.Entry<Long, String> founder : founders.addresses().entrySet()) {
       try {
         if (transport != null && founder.getKey() != self) {
           Introduction answer = transport.ask(founder.getValue());
-          if (answer.clusterId() == clusterId && answer.bound().contains(self)) {
-            return true;
+          if (isWanted.test(answer.clusterId()) && answer.bound().contains(self)) {
+            return OptionalLong.of(answer.clusterId());
           }
         }
       } catch (IOException e) {
         LOG.debug("founder {} does not answer; it may not have started yet", founder.getKey(), e);
       }
     }
-    return false;
+    return OptionalLong.empty();
   }
 
   /** Whether the directory holds this restore, finished; throws if it holds anything else. */
@@ -179,17 +251,29 @@ public record ClusterRestore(
   }
 
   /** It is far above the backup's index, so no session id of the old cluster is issued again. */
-  private SnapshotMetadata firstSnapshot(BackupPart part, Members members, long clusterId) {
+  private SnapshotMetadata firstSnapshot(
+      BackupPart part, Members members, long clusterId, long gap) {
     Membership first = members.membership();
     if (transport != null) {
       Addresses.require(members, transport);
       first = Addresses.normalized(members, transport);
     }
     int level = Math.max(part.featureLevel(), part.isDurable() ? Marker.FEATURE_LEVEL : 0);
-    long index = new Founding(clusterId, 1).successor(part.index(), clusterId).index();
+    long highest = Math.max(part.index(), options.floorIndex());
+    if (highest <= MAX_STRIDE_INDEX) {
+      highest += gap;
+    }
+    long index = new Founding(clusterId, 1).successor(highest, clusterId).index();
+    boolean keepsOrigin =
+        part.source().isPermanent()
+            && backup.info().source().isPermanent()
+            && !options.isNewService();
     return new SnapshotMetadata(
         new EntryId(firstTerm(index), index),
-        first.withFeatureLevel(level).withLeaseReads(part.leaseReads()));
+        first
+            .withFeatureLevel(level)
+            .withLeaseReads(part.leaseReads())
+            .withOrigin(keepsOrigin ? part.source().origin() : 0));
   }
 
   /**

@@ -88,6 +88,7 @@ record GroupRestore(
         Membership.bootstrap(List.of(self))
             .withFeatureLevel(FEATURE_LEVEL)
             .withLeaseReads(part.leaseReads())
+            .withOrigin(part.source().isPermanent() ? part.source().origin() : 0)
             .withFounding(founding);
     SnapshotMetadata first = new SnapshotMetadata(at, alone.at(at));
     operation.on(context.snapshotsOf(id), () -> copy(old, first));

@@ -217,7 +217,8 @@ record RecoveryPlanner(
         old.featureLevel(),
         old.founding().successor(Math.max(highest, plan.superseded().index()), seed, ended),
         false,
-        old.leaseReads());
+        old.leaseReads(),
+        old.origin());
   }
 
   private RefusedException refusal(String why) {

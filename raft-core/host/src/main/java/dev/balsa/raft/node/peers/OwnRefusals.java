@@ -144,7 +144,7 @@ final class OwnRefusals {
                   !belongs() && !hasCompany && !isOnlyVoter() && !isOutvoted,
                   "it belongs to another cluster than "
                       + Long.toHexString(context.identity.clusterId())
-                      + "; give this member the directory and the addresses of one cluster, or restore all members from the same backup"
+                      + "; check its members, token and directory. If it is new or has lost its disk, empty its directory and let it join. Founders of a restore need the same backup and options"
                       + (belongs() || isOutvoted
                           ? ""
                           : ". It founds a group only when all founders accept it"));

@@ -7,6 +7,7 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.apply.SnapshotInput;
 import dev.balsa.raft.node.context.GroupCore;
@@ -199,17 +200,27 @@ public final class GroupCaptures {
 
     private BackupPart describe(long index, Membership members, int files, long bytes) {
       return new BackupPart(
-          group.id(),
-          context.identity.clusterId(),
-          index,
-          Instant.ofEpochMilli(context.clock.epochMillis()),
-          levelOf(members),
-          control == null ? 1 : control.version(),
-          members.leaseReads(),
-          snapshots.durable() != null,
-          files,
-          bytes,
-          Optional.empty());
+              group.id(),
+              context.identity.clusterId(),
+              index,
+              Instant.ofEpochMilli(context.clock.epochMillis()),
+              levelOf(members),
+              control == null ? 1 : control.version(),
+              members.leaseReads(),
+              snapshots.durable() != null,
+              files,
+              bytes,
+              Optional.empty())
+          .withSource(sourceOf(members));
+    }
+
+    private BackupPart.Source sourceOf(Membership members) {
+      // Only the catalog knows a shard's service.
+      boolean isShard =
+          members.members().stream()
+              .anyMatch(each -> Members.addressOf(each).equals(Members.sharedAddress(each.id())));
+      return new BackupPart.Source(
+          isShard ? 0 : members.originId(), members.originId(), members.keepsOrigin());
     }
 
     /**
