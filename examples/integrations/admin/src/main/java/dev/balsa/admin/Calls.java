@@ -8,18 +8,25 @@ import dev.balsa.remote.proto.StoredReplica;
 import dev.balsa.remote.proto.Target;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.NullMarked;
 
 /** Sends each call to a suitable host, and repeats it where that is safe. */
 @NullMarked
 final class Calls {
   private static final long PAUSE_MILLIS = 250;
+
+  /** Half of what a host admits. */
+  private static final int PARALLEL_CALLS = 32;
 
   /** One attempt. */
   interface Rpc<T> {
@@ -92,6 +99,39 @@ final class Calls {
           transfer.to(host);
           return host;
         });
+  }
+
+  /**
+   * Makes a call that is safe to repeat for each group, several at a time, because each may wait
+   * for hosts that are down. Returns the answers, and puts the rest into {@code failures}.
+   */
+  <T> Map<Long, T> forEach(
+      Collection<Long> groups, LongFunction<Rpc<T>> rpc, Map<Long, AdminException> failures)
+      throws InterruptedException {
+    Map<Long, T> answers = new TreeMap<>();
+    List<Long> all = List.copyOf(groups);
+    for (int from = 0; from < all.size(); from += PARALLEL_CALLS) {
+      Map<Long, Future<T>> started = new TreeMap<>();
+      for (long group : all.subList(from, Math.min(all.size(), from + PARALLEL_CALLS))) {
+        started.put(group, rpc.apply(group).start(timed(survey.any(0, 0))));
+      }
+      for (Map.Entry<Long, Future<T>> call : started.entrySet()) {
+        long group = call.getKey();
+        try {
+          answers.put(
+              group,
+              retry(
+                  true,
+                  number ->
+                      number == 0
+                          ? call.getValue().get()
+                          : rpc.apply(group).start(timed(survey.any(number, 0))).get()));
+        } catch (AdminException e) {
+          failures.put(group, e);
+        }
+      }
+    }
+    return answers;
   }
 
   Placement placement() throws InterruptedException {

@@ -49,14 +49,19 @@ final class PlacementCommands {
   }
 
   abstract static class OnShardOrCatalog extends Planned {
-    @Parameters(paramLabel = "SHARD", description = "A shard's id, or 'catalog'.")
+    @Parameters(paramLabel = "SHARD", arity = "0..1", description = "A shard's id, or 'catalog'.")
     String name = "";
 
-    long group(Survey survey) {
-      if (!survey.newest().getSharded()) {
+    Calls connect() throws InterruptedException {
+      Calls calls = tool.connect(0);
+      if (!calls.survey().newest().getSharded()) {
         throw new AdminException(
-            "this service has one group and no shards; use add and remove, or 'wal force-membership' after a lost quorum");
+            "this service has one group and no shards; use add and remove, or see 'status' after a lost quorum");
       }
+      return calls;
+    }
+
+    long group(Survey survey) {
       try {
         return Syntax.isCatalog(name) ? survey.newest().getMainGroup() : Syntax.number(name);
       } catch (IllegalArgumentException e) {
@@ -80,9 +85,20 @@ final class PlacementCommands {
         description = "The replica to continue from; by default the furthest.")
     long from;
 
+    @Option(
+        names = "--all",
+        description = "Recover the catalog and every shard that has no quorum, with one plan.")
+    boolean isAll;
+
     @Override
     public Integer call() throws InterruptedException, IOException {
-      Calls calls = tool.connect(0);
+      if (isAll ? !name.isEmpty() || from != 0 : name.isEmpty()) {
+        throw new IllegalArgumentException("pass either SHARD, which can have --from, or --all");
+      }
+      Calls calls = connect();
+      if (isAll) {
+        return new RecoverAll(calls, tool.terminal).run(this);
+      }
       long id = group(calls.survey());
       RecoveryReport plan = calls.read(stub -> stub.planRecovery(AdminTool.target(id, from)));
       Table table = new Table("host", "becomes", "term", "last", "commit", "problem");
@@ -130,7 +146,7 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
-      Calls calls = tool.connect(0);
+      Calls calls = connect();
       long id = group(calls.survey());
       HostReport cluster = calls.survey().newest();
       List<Long> known = cluster.getHostsList().stream().map(MemberReport::getId).toList();

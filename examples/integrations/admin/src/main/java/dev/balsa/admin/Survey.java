@@ -173,6 +173,23 @@ final class Survey {
         .getValue();
   }
 
+  /** Whether most of the group's voters answer, and follow one leader in its latest term. */
+  boolean hasLeader(long group) {
+    if (!replicas.containsKey(group)) {
+      return false;
+    }
+    GroupReport latest = group(group);
+    List<MemberReport> voters =
+        latest.getMembersList().stream().filter(MemberReport::getVoter).toList();
+    long following =
+        voters.stream()
+            .map(voter -> replicasOf(group).get(voter.getId()))
+            .filter(each -> each != null && each.getTerm() == latest.getTerm())
+            .filter(each -> each != null && each.getLeader() != 0)
+            .count();
+    return following > voters.size() / 2;
+  }
+
   Host leader(long group) {
     GroupReport report = group(group);
     Host leader = answered.get(report.getLeader());

@@ -81,6 +81,11 @@ final class Syntax {
     return text.strip().equalsIgnoreCase("catalog");
   }
 
+  /** A group as the command line names it. */
+  static String groupName(long id) {
+    return id == Shards.CATALOG_GROUP ? "catalog" : String.valueOf(id);
+  }
+
   /** A number of bytes, with or without a unit. */
   static final class Size implements ITypeConverter<Long> {
     @Override

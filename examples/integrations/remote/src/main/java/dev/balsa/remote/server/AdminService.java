@@ -317,6 +317,15 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   @Override
+  public void previewRecovery(Target in, StreamObserver<RecoveryReport> out) {
+    serve(
+        Action.INSPECT,
+        in.getGroup(),
+        out,
+        () -> groups.previewRecovery(in.getGroup()).thenApply(StoredReplicas::report));
+  }
+
+  @Override
   public void recover(RecoveryReport in, StreamObserver<Empty> out) {
     change("Recover", in, in.getGroup(), out, () -> shards().recover(StoredReplicas.plan(in)));
   }

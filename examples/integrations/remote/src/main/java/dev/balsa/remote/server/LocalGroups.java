@@ -6,10 +6,13 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.shard.Shards;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +68,12 @@ public record LocalGroups(
           "this service has one group and no shards; add, promote and remove members instead");
     }
     return shards;
+  }
+
+  /** Asks the hosts alone, and not the catalog. */
+  CompletableFuture<RecoveryPlan> previewRecovery(long group) {
+    requireShards();
+    return Objects.requireNonNull(host).planRecovery(group, 0);
   }
 
   /** Identifies the cluster. It is 0 until committed, because another leader could replace it. */
