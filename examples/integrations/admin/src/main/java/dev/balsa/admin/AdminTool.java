@@ -36,6 +36,7 @@ import picocli.CommandLine.ScopeType;
     name = "balsa-admin",
     description = "Administers a running Balsa service through its remote port.",
     subcommands = {
+      StatusCommand.class,
       ReplicaCommands.Check.class,
       ReplicaCommands.Halted.class,
       ReplicaCommands.Skip.class,
@@ -54,7 +55,7 @@ import picocli.CommandLine.ScopeType;
     },
     synopsisSubcommandLabel = "COMMAND",
     footer =
-        "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown, 4 replicas differ.")
+        "%nExit status: 0 done, 1 refused, 2 usage error, 3 outcome unknown, 4 replicas differ, 5 to 7 not healthy.")
 public final class AdminTool {
   @Mixin final Endpoints endpoints = new Endpoints();
   @Mixin final Terminal terminal;
@@ -131,7 +132,7 @@ public final class AdminTool {
       return 1;
     }
     terminal.warn(
-        "the outcome is unknown, and the operation may continue; check 'members' or 'shards'");
+        "the outcome is unknown, and the operation may continue; check 'status', 'members' or 'shards'");
     return 3;
   }
 
@@ -144,23 +145,26 @@ public final class AdminTool {
   }
 
   private Calls survey(long group) throws InterruptedException {
+    return survey(group, /* isTolerant= */ false);
+  }
+
+  Calls survey(long group, boolean isTolerant) throws InterruptedException {
     if (timeout.isNegative() || timeout.isZero()) {
       throw new IllegalArgumentException(
           "--timeout must be more than 0, but is " + timeout.toSeconds() + "s");
     }
-    Calls calls = new Calls(endpoints, group, timeout);
-    Survey survey = calls.survey();
+    Survey survey = new Survey(endpoints, group, timeout, isTolerant);
     survey
         .silent()
         .forEach(
             host ->
                 terminal.warn(
                     "host " + host.getId() + " does not answer: " + survey.whySilent(host)));
-    return calls;
+    return new Calls(endpoints, survey, timeout);
   }
 
   /** The shards for which no running replica names any member, each with its hosts. */
-  private Map<Long, Set<Long>> deadShards(Calls calls, long group) throws InterruptedException {
+  Map<Long, Set<Long>> deadShards(Calls calls, long group) throws InterruptedException {
     Survey survey = calls.survey();
     LongPredicate runs =
         id -> survey.replicas.containsKey(id) && survey.group(id).getMembersCount() > 0;
@@ -232,8 +236,9 @@ public final class AdminTool {
 
   @Command(description = "List the shards with their placement and moves.")
   void shards() throws InterruptedException {
-    Placement placement = connect(0).placement();
-    terminal.print(Listings.shards(placement));
+    Calls calls = connect(0);
+    Placement placement = calls.placement();
+    terminal.print(Listings.shards(placement, Problems.outages(calls)));
     if (placement.getUnexpectedCount() > 0) {
       terminal.warn(
           "hosts store replicas that the catalog does not expect; 'unexpected' lists them");

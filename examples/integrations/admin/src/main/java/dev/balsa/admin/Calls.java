@@ -49,10 +49,10 @@ final class Calls {
   /** Whether the next failure starts the time for retries. */
   private boolean isHealthy;
 
-  Calls(Endpoints endpoints, long group, Duration timeout) throws InterruptedException {
+  Calls(Endpoints endpoints, Survey survey, Duration timeout) {
     this.endpoints = endpoints;
     this.timeout = timeout;
-    this.survey = new Survey(endpoints, group, timeout);
+    this.survey = survey;
   }
 
   Survey survey() {

@@ -84,6 +84,20 @@ final class Endpoints {
     return seeds;
   }
 
+  /** These options, as a POSIX shell reads them. */
+  String options() {
+    return "--endpoints "
+        + quote(String.join(",", seeds))
+        + (authorities == null ? "" : " --cacert " + quote(authorities.toString()))
+        + (certificate == null ? "" : " --cert " + quote(certificate.toString()))
+        + (key == null ? "" : " --key " + quote(key.toString()))
+        + (isPlaintext ? " --plaintext" : "");
+  }
+
+  private static String quote(String word) {
+    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
   /** Throws {@link IllegalArgumentException} if the options do not allow this address. */
   AdminFutureStub stub(String address) {
     return AdminGrpc.newFutureStub(channels.computeIfAbsent(address, this::connect));

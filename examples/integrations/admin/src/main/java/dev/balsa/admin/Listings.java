@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
+import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MemberReport;
@@ -171,17 +172,23 @@ final class Listings {
     return table;
   }
 
-  static Table shards(Placement placement) {
+  static Table shards(Placement placement, Map<Long, Problem> outages) {
     Table table = new Table("shard", "phase", "hosts", "from", "to", "version", "problem");
     for (ShardReport shard : placement.getShardsList()) {
+      // The catalog knows where a shard is, but not whether it serves.
+      Problem outage = outages.get(shard.getId());
       table.add(
           shard.getId(),
-          shard.getPhase(),
+          outage != null && shard.getPhase().equals("READY")
+              ? outage.kind().name()
+              : shard.getPhase(),
           List.copyOf(shard.getHostsList()),
           idOrNull(shard.getFrom()),
           idOrNull(shard.getTo()),
           shard.getApplicationVersion(),
-          shard.getProblem());
+          outage != null && shard.getProblem().isEmpty()
+              ? outage.name() + "; see 'status'"
+              : shard.getProblem());
     }
     return table;
   }

@@ -52,6 +52,10 @@ final class ReplicaCommands {
       Calls calls = tool.connect(group.id);
       Table table = new Table("group", "index", "member", "outcome", "state", "sessions", "detail");
       int status = 0;
+      for (long id : tool.deadShards(calls, group.id).keySet()) {
+        tool.terminal.warn("group " + id + " was not checked: no replica runs; see 'status'");
+        status = 1;
+      }
       for (long id : calls.survey().replicas.keySet()) {
         CheckReport report;
         try {

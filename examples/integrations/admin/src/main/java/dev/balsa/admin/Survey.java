@@ -7,6 +7,7 @@ import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Target;
 import io.grpc.Status;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** What the hosts of a service report about themselves at one time. */
@@ -31,6 +33,9 @@ final class Survey {
   /** By group, then by host. */
   final Map<Long, Map<Long, GroupReport>> replicas = new TreeMap<>();
 
+  /** The hosts of other foundings. */
+  final List<Host> foreign = new ArrayList<>();
+
   /** Why an address gave no report. */
   private final Map<String, String> failures = new LinkedHashMap<>();
 
@@ -41,10 +46,13 @@ final class Survey {
   /** The first that a host has reported, or 0. */
   private long foundingId;
 
-  private boolean hasMetOtherCluster;
-
-  /** Asks the seeds, then the other hosts that they name, about one group, or all for 0. */
-  Survey(Endpoints endpoints, long filter, Duration timeout) throws InterruptedException {
+  /**
+   * Asks the seeds, then the other hosts that they name, about one group, or all for 0.
+   *
+   * @param isTolerant whether to accept seeds of two clusters, or that no host answers
+   */
+  Survey(Endpoints endpoints, long filter, Duration timeout, boolean isTolerant)
+      throws InterruptedException {
     this.endpoints = endpoints;
     this.filter = filter;
     long start = System.nanoTime();
@@ -54,13 +62,19 @@ final class Survey {
       ask(endpoints.seeds());
     } while (answered.isEmpty() && hasTimedOut && System.nanoTime() - start < timeout.toNanos());
     // Seeds of two clusters leave it open which one the operator means.
-    if (answered.isEmpty() || hasMetOtherCluster) {
-      throw new AdminException(
-          failures.entrySet().stream()
-              .map(each -> each.getKey() + ": " + each.getValue())
-              .collect(Collectors.joining("; ")));
+    if (!isTolerant && (answered.isEmpty() || !foreign.isEmpty())) {
+      throw new AdminException(failures());
     }
     discover();
+    if (isTolerant) {
+      discoverFormerHosts();
+    }
+  }
+
+  String failures() {
+    return failures.entrySet().stream()
+        .map(each -> each.getKey() + ": " + each.getValue())
+        .collect(Collectors.joining("; "));
   }
 
   /** Asks again, also if the seeds have stopped since. */
@@ -75,11 +89,31 @@ final class Survey {
     discover();
   }
 
+  /** Repeats, because a seed with an old list of hosts can lead to one with a newer list. */
   private void discover() throws InterruptedException {
+    for (int known = 0; known < answered.size(); ) {
+      known = answered.size();
+      askOnce(silent().stream());
+    }
+  }
+
+  /** A removed host that still runs may serve an old copy. */
+  private void discoverFormerHosts() throws InterruptedException {
+    int current = foreign.size();
+    askOnce(
+        answered.values().stream()
+            .map(Host::report)
+            .flatMap(host -> host.getHostsList().stream())
+            .filter(host -> !answered.containsKey(host.getId())));
+    foreign.subList(current, foreign.size()).clear(); // another service may have the address now
+  }
+
+  private void askOnce(Stream<MemberReport> hosts) throws InterruptedException {
     ask(
-        silent().stream()
+        hosts
             .map(MemberReport::getClientAddress)
             .filter(address -> !failures.containsKey(address))
+            .distinct()
             .toList());
   }
 
@@ -92,7 +126,7 @@ final class Survey {
             endpoints
                 .stub(address)
                 .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
-                .inspect(Target.newBuilder().setGroup(filter).build()));
+                .inspect(Target.newBuilder().setGroup(filter).setDiagnosis(true).build()));
       } catch (IllegalArgumentException e) {
         if (endpoints.seeds().contains(address)) {
           throw e;
@@ -112,7 +146,7 @@ final class Survey {
         }
         // Host ids repeat between clusters, so a command could go to the wrong one.
         if (report.getFoundingId() != 0 && report.getFoundingId() != foundingId) {
-          hasMetOtherCluster = true;
+          foreign.add(new Host(call.getKey(), report));
           failures.put(
               call.getKey(),
               "it belongs to another cluster (founding id %016x, not %016x); check --endpoints and the client addresses"
@@ -143,9 +177,11 @@ final class Survey {
   }
 
   List<MemberReport> silent() {
-    return newest().getHostsList().stream()
-        .filter(host -> !answered.containsKey(host.getId()))
-        .toList();
+    return answered.isEmpty()
+        ? List.of()
+        : newest().getHostsList().stream()
+            .filter(host -> !answered.containsKey(host.getId()))
+            .toList();
   }
 
   String whySilent(MemberReport host) {

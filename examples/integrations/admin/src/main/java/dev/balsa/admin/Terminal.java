@@ -94,6 +94,10 @@ final class Terminal {
     }
   }
 
+  boolean isJson() {
+    return isJson;
+  }
+
   boolean isConfirmed() {
     return isConfirmed;
   }

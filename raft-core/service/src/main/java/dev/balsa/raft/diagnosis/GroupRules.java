@@ -291,7 +291,8 @@ final class GroupRules {
 
   private boolean isEmptied(long host) {
     ReplicaReport replica = furthest(each -> each.host() == host);
-    long bound = latest.members().getOrDefault(host, 0L);
+    boolean isKnown = replica != null && replica.incarnation() != PartialReport.UNKNOWN_INCARNATION;
+    long bound = isKnown ? latest.members().getOrDefault(host, 0L) : 0;
     return replica == null
         || replica.members().isEmpty()
         || (bound != 0 && bound != replica.incarnation())

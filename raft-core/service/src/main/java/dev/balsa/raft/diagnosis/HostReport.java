@@ -50,7 +50,7 @@ public final class HostReport {
     this.connected = connected;
   }
 
-  private static HostReport of(
+  static HostReport of(
       long host, List<ReplicaReport> replicas, List<ShardReport> shards, LongPredicate reaches) {
     List<Long> connected =
         replicas.stream()

@@ -99,9 +99,11 @@ final class ServiceRules {
     } else if (!down.isEmpty()) {
       List<Step> retire = new ArrayList<>();
       all.forEach(group -> retire.addAll(group.stepsToLeave(down)));
-      for (Action action :
-          isSharded() ? List.of(Action.DRAIN, Action.REMOVE) : List.of(Action.REMOVE)) {
-        down.forEach(host -> retire.add(new Step(action, List.of(), List.of(host), 0, "")));
+      for (long host : down) {
+        if (shards.values().stream().anyMatch(shard -> shard.isOn(host))) {
+          retire.add(new Step(Action.DRAIN, List.of(), List.of(host), 0, ""));
+        }
+        retire.add(new Step(Action.REMOVE, List.of(), List.of(host), 0, ""));
       }
       add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
     }

@@ -58,7 +58,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void inspect(Target in, StreamObserver<HostReport> out) {
-    serve(Action.INSPECT, in.getGroup(), out, () -> Reports.inspect(groups, in.getGroup(), loops));
+    serve(Action.INSPECT, in.getGroup(), out, () -> Reports.inspect(groups, in, loops));
   }
 
   @Override

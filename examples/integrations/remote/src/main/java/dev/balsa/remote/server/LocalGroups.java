@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -68,6 +69,10 @@ public record LocalGroups(
           "this service has one group and no shards; add, promote and remove members instead");
     }
     return shards;
+  }
+
+  HostReport report() {
+    return shards == null ? HostReport.of(main) : HostReport.of(shards);
   }
 
   /** Asks the hosts alone, and not the catalog. */

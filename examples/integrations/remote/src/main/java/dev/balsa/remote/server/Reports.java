@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
+import com.google.protobuf.ByteString;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.HaltedEntry;
@@ -22,6 +23,7 @@ import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Placement;
 import dev.balsa.remote.proto.RepairReport;
 import dev.balsa.remote.proto.ShardReport;
+import dev.balsa.remote.proto.Target;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +40,11 @@ final class Reports {
   private Reports() {}
 
   /** Reports one group, or all for 0. */
-  static CompletableFuture<HostReport> inspect(LocalGroups groups, long group, Executor executor) {
+  static CompletableFuture<HostReport> inspect(
+      LocalGroups groups, Target target, Executor executor) {
+    long group = target.getGroup();
+    // The authorizer may have allowed only this group, and a diagnosis covers all.
+    boolean isDiagnosed = target.getDiagnosis() && group == 0;
     List<RaftNode<?>> nodes =
         groups.all().stream().filter(node -> group == 0 || node.group() == group).toList();
     // A leader refreshes its view of the followers in the loop iteration after a status() call. The
@@ -51,10 +57,11 @@ final class Reports {
     }
     return CompletableFuture.allOf(refreshed.toArray(CompletableFuture<?>[]::new))
         .orTimeout(1, TimeUnit.SECONDS)
-        .handleAsync((none, failure) -> host(groups, nodes, group), executor);
+        .handleAsync((none, failure) -> host(groups, nodes, group, isDiagnosed), executor);
   }
 
-  private static HostReport host(LocalGroups groups, List<RaftNode<?>> nodes, long group) {
+  private static HostReport host(
+      LocalGroups groups, List<RaftNode<?>> nodes, long group, boolean isDiagnosed) {
     RaftNode<?> main = groups.main();
     RaftHost host = groups.host();
     Status status = main.status();
@@ -68,6 +75,9 @@ final class Reports {
             .addAllHosts(members(status))
             .setHostsIndex(status.membership().id().index());
     nodes.forEach(node -> report.addGroups(group(node)));
+    if (isDiagnosed) {
+      report.setDiagnosis(ByteString.copyFrom(groups.report().encode()));
+    }
     Shards<?, ?, ?> shards = groups.shards();
     if (shards != null) {
       shards

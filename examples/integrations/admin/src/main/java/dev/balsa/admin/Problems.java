@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.MemberReport;
+import dev.balsa.remote.proto.Placement;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** Diagnoses a service from a survey of all its groups. */
+@NullMarked
+final class Problems {
+  private static final Set<ProblemKind> OUTAGES =
+      Set.of(ProblemKind.NO_QUORUM, ProblemKind.EMPTIED_HOSTS, ProblemKind.GROUP_HALTED);
+
+  private Problems() {}
+
+  /** The most urgent first. */
+  static List<Problem> of(Calls calls) throws InterruptedException {
+    Survey survey = calls.survey();
+    List<Survey.Host> hosts = new ArrayList<>(survey.answered.values());
+    for (Survey.Host other : survey.foreign) {
+      // With one id on both sides these are two services, and neither may be called an accident.
+      if (survey.answered.containsKey(other.report().getId()) || isOlder(other)) {
+        return List.of(
+            problem(
+                ProblemKind.TWO_FOUNDINGS,
+                List.of(survey.newest().getMainGroup()),
+                List.of(other.report().getId()),
+                other.address() + " may belong to another service",
+                Step.Action.CONNECT_HOSTS));
+      }
+      hosts.add(other);
+    }
+    OlderHosts older =
+        new OlderHosts(
+            survey, hosts.stream().anyMatch(Problems::isOlder) ? placement(calls) : null);
+    List<HostReport> reports =
+        hosts.stream().map(host -> isOlder(host) ? older.reportOf(host) : decode(host)).toList();
+    List<Problem> found =
+        Diagnosis.of(reports, survey.silent().stream().map(MemberReport::getId).toList())
+            .problems();
+    return found.isEmpty() ? votersWithoutLeader(survey) : found;
+  }
+
+  /** By group, the most urgent problem that keeps it from serving. */
+  static Map<Long, Problem> outages(Calls calls) throws InterruptedException {
+    Map<Long, Problem> outages = new HashMap<>();
+    for (Problem problem : of(calls)) {
+      if (OUTAGES.contains(problem.kind())) {
+        problem.groups().forEach(group -> outages.putIfAbsent(group, problem));
+      }
+    }
+    return outages;
+  }
+
+  static boolean isOlder(Survey.Host host) {
+    return host.report().getDiagnosis().isEmpty();
+  }
+
+  private static HostReport decode(Survey.Host host) {
+    try {
+      return HostReport.decode(host.report().getDiagnosis().toByteArray());
+    } catch (IOException e) {
+      throw new AdminException(
+          host.address() + ": " + e.getMessage() + "; use the balsa-admin of that host's release");
+    }
+  }
+
+  private static @Nullable Placement placement(Calls calls) throws InterruptedException {
+    Survey survey = calls.survey();
+    long catalog = survey.newest().getMainGroup();
+    return survey.newest().getSharded() && survey.hasLeader(catalog) ? calls.placement() : null;
+  }
+
+  /** A rollout must not stop the next host while the replicas of the last one are starting. */
+  private static List<Problem> votersWithoutLeader(Survey survey) {
+    List<Long> groups = new ArrayList<>();
+    List<Long> hosts = new ArrayList<>();
+    for (long id : survey.replicas.keySet()) {
+      for (MemberReport member : survey.group(id).getMembersList()) {
+        GroupReport own = survey.replicasOf(id).get(member.getId());
+        if (member.getVoter() && (own == null || own.getLeader() == 0)) {
+          groups.add(id);
+          hosts.add(member.getId());
+        }
+      }
+    }
+    return groups.isEmpty()
+        ? List.of()
+        : List.of(problem(ProblemKind.NO_LEADER, groups, hosts, "", Step.Action.WAIT));
+  }
+
+  static Problem problem(
+      ProblemKind kind, List<Long> groups, List<Long> hosts, String detail, Step.Action next) {
+    return new Problem(
+        kind, groups, hosts, detail, List.of(new Step(next, groups, hosts, 0, "")), List.of());
+  }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import picocli.CommandLine.Command;
+
+/** Prints the diagnosis of a service. */
+@NullMarked
+@Command(
+    name = "status",
+    description = "Show whether the service is healthy, or each problem and what to do next.",
+    footer =
+        "%nExit status: 0 healthy, 1 no host has reported, 2 usage error, 5 problems that end by themselves, 6 warning, 7 critical.")
+final class StatusCommand extends ReplicaCommands.Subcommand {
+  private static final int MAX_STEPS_SHOWN = 4;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Calls calls = tool.survey(0, /* isTolerant= */ true);
+    Survey survey = calls.survey();
+    if (survey.answered.isEmpty()) {
+      tool.terminal.warn(survey.failures());
+      show(
+          "unknown: no host has reported",
+          List.of(
+              Problems.problem(
+                  ProblemKind.HOST_UNREACHABLE,
+                  List.of(),
+                  List.of(),
+                  "check that they run, and that the authorizer allows you to inspect them",
+                  Step.Action.CONNECT_HOSTS)));
+      return 1;
+    }
+    List<Long> older =
+        survey.answered.values().stream()
+            .filter(Problems::isOlder)
+            .map(host -> host.report().getId())
+            .toList();
+    if (!older.isEmpty()) {
+      tool.terminal.warn(
+          "hosts %s run an older release, and do not report their connections or the ends of their logs; run 'wal compare' before you force one"
+              .formatted(older));
+    }
+    List<Problem> problems = Problems.of(calls);
+    int status = problems.stream().mapToInt(StatusCommand::exitStatus).max().orElse(0);
+    int hosts = survey.newest().getHostsCount();
+    show(
+        "%s: %s of %s hosts answer, and run %s groups"
+            .formatted(
+                problems.isEmpty() ? "healthy" : "not healthy",
+                hosts - survey.silent().size(),
+                hosts,
+                survey.replicas.size()),
+        problems);
+    return status;
+  }
+
+  private static int exitStatus(Problem problem) {
+    return switch (problem.kind().severity()) {
+      case NOTICE -> 5;
+      case WARNING -> 6;
+      case CRITICAL -> 7;
+    };
+  }
+
+  private void show(String headline, List<Problem> problems) {
+    if (tool.terminal.isJson()) {
+      tool.terminal.print(table(problems));
+      return;
+    }
+    line(headline);
+    for (Problem problem : problems) {
+      line("");
+      line("%s (%s): %s".formatted(problem.name(), severity(problem), problem.summary()));
+      line("  At risk: " + problem.risk());
+      steps("Next:", problem.steps());
+      steps("Only if that is impossible:", problem.alternatives());
+    }
+  }
+
+  /** A command has a line to itself, so that it can be pasted. */
+  private void steps(String heading, List<Step> steps) {
+    if (!steps.isEmpty()) {
+      line("  " + heading);
+    }
+    for (Step step : steps.subList(0, Math.min(steps.size(), MAX_STEPS_SHOWN))) {
+      if (!step.loss().isEmpty()) {
+        line("    # " + step.loss());
+      }
+      line("    " + text(step));
+    }
+    if (steps.size() > MAX_STEPS_SHOWN) {
+      line("    # and " + (steps.size() - MAX_STEPS_SHOWN) + " more; --json lists all");
+    }
+  }
+
+  private void line(String text) {
+    tool.terminal.out.println(Table.escape(text));
+  }
+
+  private String text(Step step) {
+    return step.isCommand() ? step.text() + " " + tool.endpoints.options() : step.text();
+  }
+
+  private static String severity(Problem problem) {
+    return problem.kind().severity().name().toLowerCase(Locale.ROOT);
+  }
+
+  private Table table(List<Problem> problems) {
+    Table table =
+        new Table(
+            "name", "severity", "summary", "risk", "groups", "hosts", "steps", "alternatives");
+    for (Problem problem : problems) {
+      table.add(
+          problem.name(),
+          severity(problem),
+          problem.summary(),
+          problem.risk(),
+          problem.groups(),
+          problem.hosts(),
+          problem.steps().stream().map(this::fields).toList(),
+          problem.alternatives().stream().map(this::fields).toList());
+    }
+    return table;
+  }
+
+  private Map<String, Object> fields(Step step) {
+    return new TreeMap<>(
+        Map.<String, Object>of(
+            "text", text(step), "command", step.isCommand(), "loss", step.loss()));
+  }
+}

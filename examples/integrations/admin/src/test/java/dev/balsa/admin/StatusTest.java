@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.remote.Authorizer;
+import dev.balsa.remote.Authorizer.Action;
+import dev.balsa.remote.TestCluster;
+import dev.balsa.remote.proto.AdminGrpc;
+import dev.balsa.remote.proto.GroupReport;
+import dev.balsa.remote.proto.HostReport;
+import dev.balsa.remote.proto.MemberReport;
+import dev.balsa.remote.proto.Target;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+@Timeout(180)
+class StatusTest {
+  @TempDir Path directory;
+  private final TestCluster cluster = new TestCluster();
+  private final List<Server> olderHosts = new ArrayList<>();
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+    olderHosts.forEach(Server::shutdownNow);
+  }
+
+  private Invocation admin(String command) {
+    return Invocation.of(command + " -e " + cluster.host(1).address);
+  }
+
+  private void awaitProblems(String... names) throws InterruptedException {
+    while (!admin("status --json").column("name").equals(List.of(names))) {
+      Thread.sleep(200);
+    }
+  }
+
+  @Test
+  void followsOneGroupFromHealthToSilence() throws Exception {
+    cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    awaitProblems();
+    assertThat(admin("status").exits(0).out()).startsWith("healthy: 3 of 3 hosts");
+
+    cluster.host(3).stop();
+    awaitProblems("host-down");
+    assertThat(admin("status --plaintext").out().lines())
+        .contains(
+            "    balsa-admin remove 3 --endpoints " + cluster.host(1).address + " --plaintext");
+
+    cluster.host(2).stop();
+    awaitProblems("no-quorum");
+    assertThat(admin("status").exits(7).out())
+        .containsSubsequence("start hosts 2 and 3", "are lost", "wal force-membership");
+
+    cluster.host(1).stop();
+    assertThat(admin("status --json").exits(1).column("name")).containsExactly("host-unreachable");
+  }
+
+  @Test
+  void showsShardsThatDoNotServeButNoClientData() throws Exception {
+    Set<Action> allowed = new CopyOnWriteArraySet<>(List.of(Action.values()));
+    cluster.isPreset = true;
+    cluster.start(
+        directory,
+        3,
+        true,
+        server -> server.authorizer((caller, action, group) -> allowed.contains(action)));
+    admin("create 7 --hosts 1").exits(0);
+    admin("create 8 --hosts 3").exits(0);
+    admin("create 9 --hosts 1,2,3").exits(0);
+    cluster.host(3).stop();
+    awaitProblems("no-quorum");
+    assertThat(admin("check").exits(1).err()).contains("group 8 was not checked");
+
+    var client = cluster.host(1).shards.client(7);
+    client.propose(1L).get();
+    assertThatThrownBy(client.propose(Long.MAX_VALUE)::get)
+        .hasCauseInstanceOf(OutcomeUnknownException.class);
+    allowed.remove(Action.ADMINISTER);
+    awaitProblems("no-quorum", "group-halted");
+    assertThat(admin("status").exits(7).out()).doesNotContain("" + Long.MAX_VALUE, "overflow");
+    assertThat(admin("shards --json").column("phase"))
+        .containsExactly("GROUP_HALTED", "NO_QUORUM", "READY");
+
+    allowed.clear();
+    assertThat(admin("status").exits(1).err()).contains("does not allow INSPECT");
+  }
+
+  @Test
+  void advisesNothingDestructiveForEndpointsOfTwoServices() throws Exception {
+    cluster.start(directory, 1, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    try (TestCluster other = new TestCluster()) {
+      other.start(
+          directory.resolve("other"), 1, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
+
+      assertThat(admin("status -e " + other.host(1).address).exits(7).out())
+          .contains("two-foundings", "another service")
+          .doesNotContain("empty");
+    }
+  }
+
+  @Test
+  void judgesAHostOfAnOlderReleaseByWhatItReports() throws Exception {
+    GroupReport.Builder group =
+        GroupReport.newBuilder().setId(1).setState("RUNNING").setLeader(1).setTerm(2).setCommit(9);
+    group.addMembers(MemberReport.newBuilder().setId(1).setVoter(true));
+
+    assertThat(statusOfOlderHost(group).exits(0).err()).contains("hosts [1] run an older release");
+    assertThat(statusOfOlderHost(group.clone().addProblems("disk full")).exits(6).column("name"))
+        .containsExactly("disk-full");
+    assertThat(statusOfOlderHost(group.clone().setHaltedIndex(9)).exits(7).column("name"))
+        .containsExactly("group-halted");
+    assertThat(statusOfOlderHost(group.clone().setLeader(0)).exits(5).column("name"))
+        .containsExactly("no-leader");
+
+    group.addMembersBuilder().setId(2).setVoter(true).setClientAddress(FreePorts.address());
+    assertThat(statusOfOlderHost(group).column("name")).containsExactly("host-unreachable");
+    assertThat(statusOfOlderHost(group.setLeader(0)).column("name")).containsExactly("no-quorum");
+  }
+
+  private Invocation statusOfOlderHost(GroupReport.Builder group) throws IOException {
+    HostReport report =
+        HostReport.newBuilder()
+            .setId(1)
+            .setMainGroup(1)
+            .addAllHosts(group.getMembersList())
+            .addGroups(group)
+            .build();
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(
+                new AdminGrpc.AdminImplBase() {
+                  @Override
+                  public void inspect(Target in, StreamObserver<HostReport> out) {
+                    out.onNext(report);
+                    out.onCompleted();
+                  }
+                })
+            .build()
+            .start();
+    olderHosts.add(server);
+    return Invocation.of("status --json -e localhost:" + server.getPort());
+  }
+}
