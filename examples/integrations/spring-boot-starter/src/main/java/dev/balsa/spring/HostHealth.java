@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.spring;
 
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -160,6 +163,9 @@ final class HostHealth {
             .toList());
     details.put("storageFull", main.status().storageFull());
     details.put("repairs", host.repairs().size());
+    HostReport own = shards == null ? HostReport.of(main) : HostReport.of(shards);
+    details.put(
+        "diagnosis", Diagnosis.ofHost(own).problems().stream().map(Problem::toString).toList());
     if (isBroken() || !failed.isEmpty() || !reopening.isEmpty() || !corrupt.isEmpty()) {
       return new Report(State.DOWN, details);
     }

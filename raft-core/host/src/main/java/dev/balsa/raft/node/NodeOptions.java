@@ -83,7 +83,7 @@ import java.util.Objects;
  * @param automaticSkipsPerMinute how many commands a typed group may skip by itself in any minute,
  *     when {@code apply} has thrown for them on every member; 0 to 1,000. Needs feature level 4,
  *     and must be set on all members. Default 0, with which the group halts; see {@code
- *     docs/4-operate/halted-groups.md}
+ *     docs/3-build/failures.md#halts}
  */
 public record NodeOptions(
     Duration tick,

@@ -252,7 +252,7 @@ public final class DirectoryState {
             + MemberId.text(self)
             + " is the only voter of group "
             + group.getKey()
-            + ", so no peer can repair it. Keep what is readable with 'wal force-membership DIR --accept-data-loss', or restore a backup; if the group has other voters by now, move the directory away and join it again with an empty one";
+            + ", so no peer can repair it. Keep what is readable with 'wal force-membership DIR --accept-data-loss', or restore a backup; if the group has other voters by now, move the directory away and join it again with an empty one. With shards, join so and restore only this one: forcing gives up the other hosts' shards";
       }
       // The level of a new group is not decided until its members are bound.
       hasLevelZero |=

@@ -274,7 +274,7 @@ final class Administration {
               && timeout.getAsBoolean()
               && (!shard.problem().isEmpty() || !cluster.hasQuorum(id, shard.replicas()))) {
             throw new OutcomeUnknownException(
-                "the cancellation is recorded, but only a leader of shard %s can finish it (%s); start its hosts, or recover it"
+                "the cancellation is recorded, but only a leader of shard %s can finish it (%s); start its hosts, or recover it (no-quorum: run 'balsa-admin status', or see docs/4-operate/runbook.md#no-quorum)"
                     .formatted(id, cluster.describe(id).problem()));
           }
           return hasEnded(id, operation);
@@ -317,7 +317,7 @@ final class Administration {
             if (!empty.isEmpty()) {
               throw new ShardException(
                   Reason.NO_QUORUM,
-                  "of hosts %s, %s have lost their replicas of shard %s and %s are unreachable; start those, or recover the shard"
+                  "of hosts %s, %s have lost their replicas of shard %s and %s are unreachable; start those, or recover the shard (no-quorum: run 'balsa-admin status', or see docs/4-operate/runbook.md#no-quorum)"
                       .formatted(hosts, empty, id, cluster.unreachable(hosts)));
             }
             throw new ShardException(
@@ -385,7 +385,9 @@ final class Administration {
             .formatted(
                 isCancelled
                     ? "was cancelled"
-                    : "cannot move the lost shards " + left + " (reinstate or delete them)",
+                    : "cannot move the lost shards "
+                        + left
+                        + " (bring back their disks, or reinstate, restore or delete them)",
                 gone,
                 host,
                 moving,

@@ -233,7 +233,7 @@ record Cluster(
     } else if (isLost(id)) {
       return "none of hosts "
           + shard.replicas()
-          + " has its data; bring back a disk, reinstate an unexpected replica, restore a backup, or delete the shard"
+          + " has its data; bring back a disk, reinstate an unexpected replica, restore a backup, or delete the shard (shard-lost: run 'balsa-admin status', or see docs/4-operate/runbook.md#shard-lost)"
           + (shard.problem().isEmpty() ? "" : "; " + shard.problem());
     }
     List<Long> down = unreachable(shard.hosts());

@@ -93,7 +93,7 @@ record ShardRecovery(Cluster cluster, Administration calls) {
               ShardException.Reason.NO_QUORUM,
               "recovering shard "
                   + id
-                  + " needs the catalog, which has no leader; try again, or recover the catalog first"));
+                  + " needs the catalog, which has no leader; start its hosts, or recover the catalog first (no-quorum: run 'balsa-admin status', or see docs/4-operate/runbook.md#no-quorum)"));
     }
     return calls.withInventory(
         "recovering a shard",

@@ -234,7 +234,7 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     if (replicas.isHalted(shard, HaltedEntry.Scope.GROUP)) {
       throw new ShardException(
           Reason.HALTED,
-          "shard %s is halted on all hosts that answer; restart them with corrected code, or skip the entry that 'balsa-admin halted' shows"
+          "shard %s is halted on all hosts that answer; restart them with corrected code, or skip the entry that 'balsa-admin halted' shows (group-halted: run 'balsa-admin status', or see docs/4-operate/runbook.md#group-halted)"
               .formatted(shard));
     }
     if (placement.phase() == Phase.CREATING && replicas.problemOf(shard).isEmpty()) {

@@ -141,7 +141,7 @@ final class RecoveryCommands {
               ? "no directory is furthest, because they belong to different foundings"
               : comparison.furthest().isEmpty()
                   ? "no directory is furthest in all groups, so forcing any one may lose writes that"
-                      + " another has. To keep them, export each and restore every group from its"
+                      + " another has. To keep them, start the hosts and run 'balsa-admin recover --all'. Without shards, export each and restore every group from its"
                       + " furthest"
                   : "furthest in all groups: " + names(comparison.furthest()));
       comparison.warnings().forEach(warning -> out.println("warning: " + warning));

@@ -130,7 +130,7 @@ final class ReportPrinter {
     String start = "start the member with repair on (NodeOptions.repair; the default of balsa-kv)";
     String force =
         "keep what is readable with 'wal force-membership DIR --accept-data-loss' (--dry-run shows"
-            + " what is lost), or restore a backup";
+            + " what is lost), or restore a backup. With shards, do not force: start the hosts, and run 'balsa-admin status'";
     switch (repair.outcome()) {
       case OPENS ->
           out.printf(

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The snippets of docs/4-operate/state-checks.md. */
+/** The snippets of docs/3-build/failures.md#state-checks. */
 @Timeout(120)
 class StateChecksTest {
   record Balances(Map<String, Long> byName) {}

@@ -304,7 +304,9 @@ public final class KvMember implements AutoCloseable {
           outdated.complete(null);
         }
         if (repair.phase() == RepairStatus.Phase.BLOCKED) {
-          log.error("start the members that are down; {}", Remedies.LOST_QUORUM);
+          log.error(
+              "start the members that are down, each on its latest directory; {}",
+              Remedies.LOST_QUORUM);
         }
       }
     };

@@ -88,7 +88,7 @@ final class MachineLoader {
               + " that the log of group "
               + group
               + " begins with is missing",
-          "restore the data directory, or remove this member from the cluster and add it anew"
+          "put the file back, or start with repair on; otherwise remove this member from the cluster and add it anew"
               + " under another id, with an empty one");
     }
     return durable == null ? Objects.requireNonNull(Marker.requireState(group, source)) : source;

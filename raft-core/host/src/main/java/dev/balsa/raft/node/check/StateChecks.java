@@ -12,6 +12,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs this member's state checks one at a time, on request and as the leader periodically, and
- * answers those of other members. See docs/4-operate/state-checks.md.
+ * answers those of other members. See docs/3-build/failures.md#state-checks.
  *
  * <p><b>Threads.</b> The loop's, unless a method says otherwise.
  */
@@ -170,7 +171,8 @@ public final class StateChecks implements GroupPart {
   private void log(StateCheck result) {
     if (!result.oddMembers().isEmpty() || result.verdict() == StateCheck.Verdict.UNDECIDED) {
       LOG.error(
-          "{}: the replicas differ: {}. Nothing is replaced automatically; find out which state is right, then replace the wrong replicas",
+          "{}: the replicas differ: {}. Nothing is replaced automatically; find out which state is right, then replace the wrong replicas"
+              + Runbook.REPLICAS_DIFFER.reference(),
           name(),
           result);
     } else if (!result.members(StateCheck.Outcome.FAILED).isEmpty()) {

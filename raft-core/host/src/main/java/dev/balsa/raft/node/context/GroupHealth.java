@@ -202,7 +202,8 @@ public final class GroupHealth {
   /** Reports a halt in the ways in which programs learn of a failure. Called by the loop. */
   public void announce(Suspension.Halt halt) {
     LOG.error(
-        "member {}: group {} is halted at index {}, term {}; restart it with corrected code, or skip the entry with 'balsa-admin skip' or RaftNode.skipEntry",
+        "member {}: group {} is halted at index {}, term {}; restart it with corrected code, or skip the entry with 'balsa-admin skip' or RaftNode.skipEntry. If other replicas have applied it, restart or replace only this one"
+            + Runbook.GROUP_HALTED.reference(),
         context.identity.member(),
         id,
         halt.entry().index(),
@@ -252,7 +253,8 @@ public final class GroupHealth {
                 + MemberId.text(leader)
                 + " has other entries than those committed here ("
                 + detail
-                + "), so a quorum has lost writes or was restored from a backup. This directory may hold their only copy: keep it, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"));
+                + "), so a quorum has lost writes or was restored from a backup. This directory may hold their only copy: keep it, and restart the others on their latest directories. Only if those are gone, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"
+                + Runbook.STALE_DIRECTORY.reference()));
   }
 
   /** Called by the group's loop once the group has stopped: no exception can keep it from that. */

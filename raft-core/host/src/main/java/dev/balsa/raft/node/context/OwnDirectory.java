@@ -40,7 +40,7 @@ public final class OwnDirectory {
 
   /** What to do about an older copy without repair. */
   public static final String REMEDY =
-      "remove the member and add it anew under another id, with an empty directory";
+      "start it on its latest directory; if that is gone, remove the member and add it anew under another id, with an empty directory";
 
   private final LogEngine storage;
   private final boolean isStored;

@@ -56,7 +56,11 @@ public final class Repairs {
     metrics.corruptionsFound.add(before == null ? 1 : 0);
     metrics.repairsCompleted.add(isOver ? 1 : 0);
     if (status.phase() == Phase.BLOCKED) {
-      LOG.error("member {}: repair is blocked: {}", member, status);
+      LOG.error(
+          "member {}: repair is blocked: {}{}",
+          member,
+          status,
+          status.description().contains("runbook") ? "" : Runbook.REPAIR_BLOCKED.reference());
     } else if (before == null) {
       LOG.warn("member {}: {}: {}", member, isOver ? "repaired" : "repairing", status);
     } else {

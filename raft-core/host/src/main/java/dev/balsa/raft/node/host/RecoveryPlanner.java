@@ -97,7 +97,7 @@ record RecoveryPlanner(
         .orElseThrow(
             () ->
                 refusal(
-                    "%s a usable replica (%s); start a host that has one, or recover offline"
+                    "%s a usable replica (%s); start a host that has one, name a halted or odd replica as the source, or else restore a backup"
                         .formatted(
                             from == 0
                                 ? "no host has reported"

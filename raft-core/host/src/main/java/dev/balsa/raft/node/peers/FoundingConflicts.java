@@ -8,6 +8,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import java.util.Collection;
@@ -36,9 +37,10 @@ public final class FoundingConflicts {
   private static final String COMPARE =
       "Stop the members, and find the founding to keep with 'wal compare'. ";
   private static final String REPLACE =
-      "On the members of the other one, move the data directory away and start empty, or delete"
+      "Give the members of the other one their real directories. If those are gone, save their writes with 'wal export', then move the data directory away and start empty, or delete"
           + " that group and readmit it. Add replicas to an existing group with join(...), not"
-          + " with group(...) or bootstrap(...)";
+          + " with group(...) or bootstrap(...)"
+          + Runbook.TWO_FOUNDINGS.reference();
 
   private record Conflict(String description, long seenAtNanos, boolean isFinal) {}
 
@@ -179,6 +181,7 @@ public final class FoundingConflicts {
     return new PeerRefusalException(
         HandshakeRefusal.WRONG_CLUSTER,
         finding
-            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it");
+            + ". Most likely it was founded by members with empty directories, so it serves nothing and keeps its files. Check with 'wal compare'. If this directory is the accident, mount the real one, or move it away and start an empty one with join(...); nothing needs forcing while the real members have a quorum. If it holds the real data, stop the other founding's members and run 'wal reinstate' on it"
+            + Runbook.TWO_FOUNDINGS.reference());
   }
 }

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.PeerDirectory;
 import dev.balsa.raft.node.sched.Task;
@@ -418,7 +419,8 @@ public final class GroupReplacement implements GroupPart {
           + MemberId.text(leader)
           + " has not replaced the lost incarnation; that needs feature level 1, a quorum of intact voters and no joint configuration";
     }
-    return "its term, vote or log was lost, and no leader has contacted it. Repair needs a quorum of voters with intact directories: start those that are down. If too few are left, only offline recovery helps. A member that was removed is not repaired";
+    return "its term, vote or log was lost, and no leader has contacted it. Repair needs a quorum of voters with intact directories: start those that are down, and mount any missing volume. If too few are left, recover the group from a member that has its data. A member that was removed is not repaired"
+        + Runbook.EMPTIED_HOSTS.reference();
   }
 
   private void report(Phase phase, String description) {

@@ -248,7 +248,7 @@ final class EntryRepair {
             + (corrupt.size() == 1 ? "a " : "")
             + RepairText.corrupt(corrupt)
             + ", and there is no other voter to fetch the data from; keep the earlier entries with"
-            + " 'wal force-membership DIR --accept-data-loss', or restore a backup",
+            + " 'wal force-membership DIR --accept-data-loss', or restore a backup. With shards, restore only this one: forcing gives up the other hosts' shards",
         null);
   }
 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
@@ -107,7 +108,8 @@ public final class LogComparisons {
     // Compaction would hide the contradiction, and the only copy of those writes would be replaced.
     String objection =
         contradiction != null && !rules.isSuperseded()
-            ? "it may hold their only copy; recover the group from the replica to keep"
+            ? "it may hold their only copy; restart the voters on their latest directories, or else recover the group from the replica to keep"
+                + Runbook.STALE_DIRECTORY.reference()
             : rules.objection();
     if (objection == null && isDue(rules, comparison) && resume(group, rules.permit())) {
       if (!rules.hasLeader()) {

@@ -15,6 +15,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.peers.PeerReports;
@@ -192,8 +193,8 @@ public final class LogProof {
               + first.group
               + " is shown to have gone on without them, but "
               + first.objection
-              + ". If they cannot return, stop all members and choose a log with 'wal compare'. If this"
-              + " one is not needed, move the directory away and start the member with an empty one");
+              + ". Keep this directory, and start the others on their latest ones. If those are gone, recover the group from the furthest log, which 'wal compare' shows"
+              + Runbook.REPAIR_BLOCKED.reference());
     }
   }
 

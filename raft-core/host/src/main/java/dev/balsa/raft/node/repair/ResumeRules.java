@@ -4,6 +4,7 @@ package dev.balsa.raft.node.repair;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.quorum.Quorum;
 import java.util.Collection;
@@ -130,13 +131,14 @@ final class ResumeRules {
       if ((leader == null || pair.peer.equals(leader)) && conflicts(pair, furthest)) {
         return "the log of "
             + name(pair.peer)
-            + " has another history; give the members their latest directories, or recover the group from the right replica";
+            + " has another history; give the members their latest directories, or recover the group from the right replica"
+            + Runbook.STALE_DIRECTORY.reference();
       }
     }
     for (LogSummary each : leader == null ? all.values() : List.of(own)) {
       // Resuming would drop a write that is known to be committed, and reuse its index.
       if (each.needed() > furthest.last().id().index()) {
-        return "the %s of %s has the committed entry %s, but the voters' logs end at %s; %s"
+        return "the %s of %s has the committed entry %s, but the voters' logs end at %s; give the voters their latest directories, or else %s"
             .formatted(
                 each.needed() > each.commit() ? "database" : "log",
                 name(each),
@@ -170,7 +172,8 @@ final class ResumeRules {
         ? null
         : "it needs the logs of members "
             + awaited.stream().map(MemberId::text).toList()
-            + "; start them on their own directories, or recover the group if those are lost";
+            + "; start them on their own directories, or recover the group if those are lost"
+            + Runbook.NO_QUORUM.reference();
   }
 
   /** The log that covers all that this replica may have acknowledged. */

@@ -94,7 +94,7 @@ public final class Refusals {
     return new Refusal(
         Reason.STOPPED,
         0,
-        "group %s is halted at index %s on all members that answer; restart them with corrected code, or skip the entry"
+        "group %s is halted at index %s on all members that answer; restart them with corrected code, or skip the entry (group-halted: run 'balsa-admin status', or see docs/4-operate/runbook.md#group-halted)"
             .formatted(group, index));
   }
 

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.node.context;
+
+import java.util.Locale;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The problems of the diagnosis that a host's messages name. One host cannot know the best remedy,
+ * so such a message gives the one that loses nothing first, and ends with {@link #reference}.
+ */
+@NullMarked
+public enum Runbook {
+  TWO_FOUNDINGS,
+  NO_QUORUM,
+  EMPTIED_HOSTS,
+  STALE_DIRECTORY,
+  GROUP_HALTED,
+  REPAIR_BLOCKED,
+  REPLICAS_DIFFER;
+
+  /** The end of a message, with a leading space. */
+  public String reference() {
+    return " (%s: run 'balsa-admin status', or see that section of docs/4-operate/runbook.md)"
+        .formatted(this);
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}
