@@ -110,9 +110,9 @@ final class GroupRules {
     findDifference();
     findStrangers();
     report(SESSION_TABLE_FULL, Action.SET_SESSION_LIMITS);
-    if (!hasLeader()) {
-      add(NO_LEADER, voters, "", step(Action.WAIT, NO_HOSTS));
-    } else if (service.hasCatalogLeader) {
+    if (!hasLeader() && hosts(each -> each.has(REPLICA_FAILED)).isEmpty()) {
+      add(NO_LEADER, voters, "", step(Action.WAIT, NO_HOSTS), step(Action.CONNECT_HOSTS, voters));
+    } else if (hasLeader() && service.hasCatalogLeader) {
       findTooFewReplicas();
       if (shard != null) {
         findUnfinishedWork(shard);
@@ -241,7 +241,12 @@ final class GroupRules {
   }
 
   private boolean findNoQuorum() {
-    if (voters.isEmpty() || hasQuorum(this::mayVote)) {
+    List<Long> joiners = hosts(each -> each.members().isEmpty() && !each.isOff());
+    if (voters.isEmpty() && joiners.size() == current.size() && !joiners.isEmpty()) {
+      String detail = "no host that has answered has any; make sure that all were asked";
+      add(EMPTIED_HOSTS, joiners, detail, step(Action.MOUNT_DATA, joiners), lastResorts());
+      return true;
+    } else if (voters.isEmpty() || hasQuorum(this::mayVote)) {
       return false;
     }
     List<Long> down = voters.stream().filter(service::isDown).toList();
@@ -266,7 +271,7 @@ final class GroupRules {
           lastResorts());
     } else if (!emptied.isEmpty()) {
       add(EMPTIED_HOSTS, emptied, "", step(Action.MOUNT_DATA, emptied), lastResorts());
-    } else if (blocked != null) {
+    } else if (blocked != null && lastResorts().length > 0) {
       List<Long> on = hosts(each -> each.has(REPAIR_BLOCKED));
       add(REPAIR_BLOCKED, on, blocked.detail(REPAIR_BLOCKED), lastResorts()[0]);
     } else {
@@ -312,6 +317,12 @@ final class GroupRules {
         recover.losing(
             "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must stay stopped")
       };
+    }
+    if (shard != null && !service.hasCatalogLeader) {
+      return new Step[0]; // The catalog may not know where the shard is now.
+    } else if (shard != null && !liveCopies(shard).isEmpty()) {
+      Step reinstate = step(Action.REINSTATE, liveCopies(shard).subList(0, 1));
+      return new Step[] {reinstate.losing("writes that this copy lacks are lost")};
     }
     String loss = "all writes since the backup are lost";
     return shard == null
@@ -431,6 +442,7 @@ final class GroupRules {
     Stream<Long> others =
         service.hosts.stream()
             .filter(host -> service.reports.containsKey(host) && !kept.contains(host))
+            .filter(host -> !service.draining.contains(host))
             .filter(host -> shard == null || !shard.copies().contains(host))
             .sorted(Comparator.comparing(host -> (host ^ id) * 0x9e3779b97f4a7c15L));
     return Stream.concat(kept.stream(), others)
@@ -460,6 +472,21 @@ final class GroupRules {
           "",
           step(Action.START_HOSTS, target),
           step(Action.CANCEL_MOVE, NO_HOSTS));
+    }
+    for (long host : row.replicas()) {
+      // Giving up a host that is down has its own advice.
+      if (service.draining.contains(host) && !service.isDown(host) && row.isIn(Phase.READY)) {
+        List<Long> drained = List.of(host);
+        stepsToLeave(Set.of(host))
+            .forEach(
+                shrink ->
+                    add(
+                        MOVE_STUCK,
+                        drained,
+                        "no host can take its replica; or add one",
+                        step(Action.CANCEL_DRAIN, drained),
+                        shrink));
+      }
     }
     if (row.refusedVersion() != 0) {
       Step raise = new Step(Action.RAISE_VERSION, List.of(id), NO_HOSTS, row.refusedVersion(), "");
@@ -501,7 +528,9 @@ final class GroupRules {
             !each.isOff()
                 && members().contains(each.host())
                 && (hasLeader()
-                    ? each.has(NO_LEADER) && !reaches(latest.host(), each.host())
+                    ? each.has(NO_LEADER)
+                        && (voters.contains(each.host()) || shard == null)
+                        && latest.unheard().contains(each.host())
                     : each.members().keySet().stream()
                         .anyMatch(peer -> voters.contains(peer) && !reaches(each.host(), peer))));
   }

@@ -12,6 +12,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -42,36 +43,52 @@ public final class HostReport {
   /** The members of its groups to which it is connected. */
   final List<Long> connected;
 
-  private HostReport(
-      long host, List<ReplicaReport> replicas, List<ShardReport> shards, List<Long> connected) {
+  final List<Long> draining;
+
+  HostReport(
+      long host,
+      Collection<ReplicaReport> replicas,
+      List<ShardReport> shards,
+      List<Long> connected,
+      List<Long> draining) {
     this.host = host;
-    this.replicas = replicas;
+    this.replicas = List.copyOf(replicas);
     this.shards = shards;
     this.connected = connected;
+    this.draining = draining;
   }
 
-  static HostReport of(
-      long host, List<ReplicaReport> replicas, List<ShardReport> shards, LongPredicate reaches) {
-    List<Long> connected =
-        replicas.stream()
-            .flatMap(replica -> replica.members().keySet().stream())
-            .distinct()
-            .filter(reaches::test)
-            .sorted()
-            .toList();
-    return new HostReport(host, replicas, shards, connected);
+  private static List<Long> connected(Collection<ReplicaReport> replicas, LongPredicate reaches) {
+    return replicas.stream()
+        .flatMap(replica -> replica.members().keySet().stream())
+        .distinct()
+        .filter(reaches::test)
+        .sorted()
+        .toList();
   }
 
   /** The report of a service with one group. */
   public static HostReport of(RaftNode<?> node) {
-    return of(
-        node.self().id(), List.of(ReplicaReport.of(node, false)), List.of(), node::isReachable);
+    List<ReplicaReport> one = List.of(ReplicaReport.of(node, false));
+    return new HostReport(
+        node.self().id(), one, List.of(), connected(one, node::isReachable), List.of());
   }
 
   /** The report of a host without {@link Shards}. */
   public static HostReport of(RaftHost host) {
-    return of(
-        host.self().id(), List.copyOf(running(host, false).values()), List.of(), host::isReachable);
+    long self = host.self().id();
+    Map<Long, ReplicaReport> replicas = running(host, false);
+    try {
+      host.storedGroups()
+          .forEach(
+              id ->
+                  replicas.putIfAbsent(
+                      id, ReplicaReport.notRunning(id, self, "it is stored, but stopped")));
+    } catch (UnsupportedOperationException e) {
+      // Listing groups is optional for a log engine.
+    }
+    List<Long> peers = connected(replicas.values(), host::isReachable);
+    return new HostReport(self, replicas.values(), List.of(), peers, List.of());
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -90,7 +107,8 @@ public final class HostReport {
           }
         });
     List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();
-    return of(self, List.copyOf(replicas.values()), rows, view.host()::isReachable);
+    List<Long> peers = connected(replicas.values(), view.host()::isReachable);
+    return new HostReport(self, replicas.values(), rows, peers, view.draining());
   }
 
   private static Map<Long, ReplicaReport> running(RaftHost host, boolean hasShards) {
@@ -119,6 +137,7 @@ public final class HostReport {
       write(out, REPLICA, replicas);
       write(out, SHARD, shards);
       write(out, Codec.LONG, connected);
+      write(out, Codec.LONG, draining);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -131,7 +150,8 @@ public final class HostReport {
   }
 
   /**
-   * Reads what {@link #encode} wrote, and ignores the fields that a later release has appended.
+   * Reads what {@link #encode} wrote, and ignores the fields and findings that a later release has
+   * added.
    *
    * @throws IOException if the bytes are malformed or too many
    */
@@ -139,7 +159,11 @@ public final class HostReport {
     try (InflaterInputStream inflated = new InflaterInputStream(new ByteArrayInputStream(bytes))) {
       DataInputStream in = streamOf(inflated.readNBytes(MAX_INFLATED_BYTES));
       return new HostReport(
-          in.readLong(), read(in, REPLICA), read(in, SHARD), read(in, Codec.LONG));
+          in.readLong(),
+          read(in, REPLICA),
+          read(in, SHARD),
+          read(in, Codec.LONG),
+          read(in, Codec.LONG));
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

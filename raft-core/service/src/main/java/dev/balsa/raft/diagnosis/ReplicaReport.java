@@ -26,6 +26,7 @@ import org.jspecify.annotations.NullMarked;
  * @param members their incarnations by id; 0 if not bound
  * @param isIntact whether its log and vote count in the group, as far as it knows
  * @param haltedAt 0 unless it is halted
+ * @param unheard the peers that a leader has not heard for an election timeout
  * @param findings details by the name of a {@link ProblemKind}
  */
 @NullMarked
@@ -45,6 +46,7 @@ record ReplicaReport(
     boolean hasState,
     long haltedAt,
     List<Long> odd,
+    List<Long> unheard,
     Map<String, String> findings) {
   private static final int MAX_DETAIL_LENGTH = 200;
 
@@ -79,6 +81,10 @@ record ReplicaReport(
         status.last().index() > 0 && (node.isWithdrawn() || !node.isRestoring()),
         node.haltedEntry().map(HaltedEntry::index).orElse(0L),
         node.oddMembers(),
+        status.progress().stream()
+            .filter(peer -> !peer.active())
+            .map(Status.PeerProgress::id)
+            .toList(),
         findingsOf(node, status, isShard));
   }
 
@@ -101,6 +107,7 @@ record ReplicaReport(
         false,
         false,
         0,
+        List.of(),
         List.of(),
         findings);
   }

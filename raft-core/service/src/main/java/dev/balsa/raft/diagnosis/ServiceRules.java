@@ -21,6 +21,7 @@ final class ServiceRules {
   /** The members of the catalog, or without one of any group. */
   final Set<Long> hosts = new TreeSet<>();
 
+  final Set<Long> draining = new TreeSet<>();
   final Map<Long, HostReport> reports = new TreeMap<>();
 
   /** Whether the catalog has a leader, so that its copies are current and shards can be changed. */
@@ -85,7 +86,11 @@ final class ServiceRules {
     catalog.current.stream()
         .max(Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::applied))
         .map(replica -> reports.get(replica.host()))
-        .ifPresent(report -> report.shards.forEach(shard -> shards.put(shard.group(), shard)));
+        .ifPresent(
+            report -> {
+              report.shards.forEach(shard -> shards.put(shard.group(), shard));
+              draining.addAll(report.draining);
+            });
     shards.keySet().forEach(this::replicasOf);
   }
 

@@ -48,6 +48,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CANCEL_MOVE("cancel-move %2$s"),
     RESIZE("resize %2$s --hosts %1$s"),
     DRAIN("drain %s"),
+    CANCEL_DRAIN("cancel-drain %s"),
     REMOVE("remove %s"),
     ADD("add %s PEER_ADDRESS"),
     SET_SESSION_LIMITS("set-session-limits --group %2$s --max-sessions COUNT --max-bytes BYTES"),

@@ -195,7 +195,7 @@ record Cluster(
         // A snapshot is replacing the catalog.
       }
     }
-    return new Shards.LocalView(host, rows);
+    return new Shards.LocalView(host, rows, List.copyOf(catalog.draining));
   }
 
   private Shards.LocalView.Row rowOf(long id) {

@@ -96,8 +96,9 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    *
    * @param host the host
    * @param rows ascending by group
+   * @param draining the hosts that take no replicas
    */
-  public record LocalView(RaftHost host, List<Row> rows) {
+  public record LocalView(RaftHost host, List<Row> rows, List<Long> draining) {
     /**
      * What the catalog stores for one group id.
      *

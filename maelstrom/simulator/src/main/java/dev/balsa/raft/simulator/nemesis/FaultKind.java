@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.nemesis;
 import static dev.balsa.raft.simulator.fault.MembershipFaults.change;
 import static dev.balsa.raft.simulator.mistake.DirectoryMistakes.mistake;
 import static dev.balsa.raft.simulator.sharded.Drills.drill;
+import static dev.balsa.raft.simulator.sharded.ProblemDrills.problem;
 import static dev.balsa.raft.simulator.story.Story.settled;
 import static dev.balsa.raft.simulator.story.Story.story;
 
@@ -27,6 +28,7 @@ import dev.balsa.raft.simulator.network.SimulatedNetwork.Mishap;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.sharded.Deployment;
 import dev.balsa.raft.simulator.sharded.Drills;
+import dev.balsa.raft.simulator.sharded.ProblemDrills;
 import dev.balsa.raft.simulator.sharded.ShardFaults;
 import dev.balsa.raft.simulator.story.AimedStories;
 import dev.balsa.raft.simulator.story.ElectionStories;
@@ -237,7 +239,28 @@ public enum FaultKind {
   LOST_MOVE_TARGET(soon(), moment(), drill(Drills::loseMoveTarget)),
   RESTORED_LEFTOVER(soon(), moment(), drill(Drills::restoreLeftover)),
   SHARD_FROM_BACKUP(soon(), moment(), drill(Drills::loseBackedUpShard)),
-  CLUSTER_FROM_BACKUP(soon(), moment(), drill(Drills::restoreCluster));
+  CLUSTER_FROM_BACKUP(soon(), moment(), drill(Drills::restoreCluster)),
+  STOPPED_HOST(soon(), moment(), problem(ProblemDrills::stopHost)),
+  STOPPED_MAJORITY(soon(), moment(), problem(ProblemDrills::stopMajority)),
+  ISOLATED_HOST(soon(), moment(), problem(ProblemDrills::isolateHost)),
+  RESTARTED_REPLICAS(soon(), moment(), problem(ProblemDrills::restartReplicas)),
+  REPLACED_DISK(soon(), moment(), problem(ProblemDrills::replaceDisk)),
+  EMPTIED_MAJORITY(soon(), moment(), problem(ProblemDrills::emptyMajority)),
+  CATALOG_FOUNDED_TWICE(soon(), moment(), problem(ProblemDrills::foundTwice)),
+  SERVING_OLD_COPY(soon(), moment(), problem(ProblemDrills::serveOldCopy)),
+  RESTORED_MAJORITY(soon(), moment(), problem(ProblemDrills::restoreMajority)),
+  RESTORED_LOGS(soon(), moment(), problem(ProblemDrills::restoreOlderLogs)),
+  HALTED_GROUP(soon(), moment(), problem(ProblemDrills::haltGroup)),
+  HALTED_REPLICA(soon(), moment(), problem(ProblemDrills::haltReplica)),
+  STOPPED_REPLICA(soon(), moment(), problem(ProblemDrills::stopReplica)),
+  FILLED_DISK(soon(), moment(), problem(ProblemDrills::fillDisk)),
+  FAILING_DISK(soon(), moment(), problem(ProblemDrills::stallDisk)),
+  BLOCKED_APPLY(soon(), moment(), problem(ProblemDrills::blockApply)),
+  BLOCKED_MOVE(soon(), moment(), problem(ProblemDrills::blockMove)),
+  REMOVED_RUNNING_HOST(soon(), moment(), problem(ProblemDrills::removeRunningHost)),
+  FILLED_SESSION_TABLE(soon(), moment(), problem(ProblemDrills::fillSessionTable)),
+  EDITED_REPLICA(soon(), moment(), problem(ProblemDrills::editReplica)),
+  REFUSED_MIGRATION(soon(), moment(), problem(ProblemDrills::refuseMigration));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

@@ -46,9 +46,6 @@ final class Backups {
   private static final List<Operation> FAILING_OPERATIONS =
       List.of(Operation.READ, Operation.WRITE, Operation.FORCE);
 
-  /** If so, the hosts that are stopped were never in the cluster. */
-  boolean hasFoundedCluster;
-
   private final Deployment<?> world;
   private final DrillOperator operator;
   private final SeededRandom random;
@@ -191,7 +188,6 @@ final class Backups {
   void restoreCluster(List<Server<?>> founders) {
     world.members().forEach(Server::retire);
     world.founders = Cluster.membersOf(founders.stream().mapToLong(Server::id));
-    hasFoundedCluster = true;
     world.groups().onClusterRestored();
     world.operator.live.forEach(this::setBack);
     for (Server<?> host : founders) {

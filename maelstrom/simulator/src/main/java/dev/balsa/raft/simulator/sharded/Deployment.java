@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.Members;
@@ -20,6 +22,8 @@ import dev.balsa.raft.simulator.service.DatabaseFiles;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,7 +53,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   final ResizeWorkload resizes = new ResizeWorkload(this);
   final ShardCallers<R> clients = new ShardCallers<>(this);
   final int firstVersion;
-  final int lastVersion;
+  int lastVersion;
 
   /** A slow clock and an unreachable voter together leave no quorum that knows the time. */
   boolean mayTimeLag;
@@ -239,6 +243,22 @@ public final class Deployment<R> extends Cluster<Server<R>> {
     }
     trace().note(what, host, detail);
     timeline.add(scheduler().now() / MILLI + " ms, host " + host + ": " + what + " " + detail);
+  }
+
+  /** What the hosts that are up report, as it arrives over the wire. */
+  Diagnosis diagnose() {
+    List<HostReport> reports = new ArrayList<>();
+    for (Server<R> server : members()) {
+      ShardProgram<?, R, ?> program = server.program();
+      try {
+        if (program != null && !server.isPaused()) {
+          reports.add(HostReport.decode(HostReport.of(program.shards()).encode()));
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return Diagnosis.of(reports, List.of());
   }
 
   void noteReplicas() {

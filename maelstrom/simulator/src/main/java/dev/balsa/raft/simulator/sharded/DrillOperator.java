@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.shard.ShardException;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
@@ -46,13 +47,26 @@ final class DrillOperator {
     world.close();
     world.operator.stop();
     // An early drill would otherwise have little history to lose, and its seed would be vacuous.
-    world.await(WARM_UP_NANOS, () -> world.figures().succeeded() >= Figures.MIN_OPERATIONS);
+    world.await(
+        WARM_UP_NANOS,
+        () -> isNotAlarmed() && world.figures().succeeded() >= Figures.MIN_OPERATIONS);
     world.clients.stop();
     require(
-        await(() -> world.admin.unfinished.isEmpty() && world.clients.isIdle()),
+        await(() -> isNotAlarmed() && world.admin.unfinished.isEmpty() && world.clients.isIdle()),
         "calls do not end: " + world.admin.unfinished);
     world.passMillis(3_000);
     world.operator.discardsCopies = false;
+    return world.verdict().violation() == null;
+  }
+
+  /** Moves, drains and elections are no disaster. An upgrade may stop several hosts at once. */
+  private boolean isNotAlarmed() {
+    List<String> alarms =
+        world.diagnose().problems().stream()
+            .filter(problem -> problem.kind().severity() == ProblemKind.Severity.CRITICAL)
+            .map(problem -> "in ordinary work: " + problem)
+            .toList();
+    require(Property.CONTAINMENT, world.firstVersion == world.lastVersion ? alarms : List.of());
     return world.verdict().violation() == null;
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -46,15 +47,22 @@ public final class Drills {
 
   final Backups backups;
 
-  private final Deployment<?> world;
-  private final DrillOperator operator;
-  private final SeededRandom random;
+  final Advice advice;
+  final Deployment<?> world;
+  final DrillOperator operator;
+  final SeededRandom random;
+
+  /** Whether groups that have lost nothing may wait for the operator, as for a stopped host. */
+  boolean mayPause;
+
+  private List<Server<?>> restored = List.of();
 
   Drills(Deployment<?> world, DrillOperator operator, SeededRandom random) {
     this.world = world;
     this.operator = operator;
     this.random = random;
     this.backups = new Backups(world, operator, random);
+    this.advice = new Advice(world, operator, backups);
   }
 
   /** These steps, and then the {@link Remedies}; no fault if another drill has ended the run. */
@@ -67,19 +75,39 @@ public final class Drills {
       if (operator.takeOver()) {
         Drills drills = new Drills(world, operator, random);
         steps.accept(drills);
-        new Remedies(world, operator, drills.backups).apply(drills.touched, drills.afterRecovery);
+        new Remedies(world, operator, drills.advice).apply(drills);
       }
       return Fault.BY_ITSELF;
     };
   }
 
-  private void rewriteHistory() {
+  /**
+   * After more writes, stops all hosts and mounts older copies, with which any group may suffer.
+   */
+  void restoreAll(Runnable writes, Runnable mountCopies) {
+    Map<Long, Long> indexes = new TreeMap<>();
+    world.operator.live.forEach(id -> indexes.put(id, world.checker(id).lastKeptEntry()));
+    writes.run();
+    rewriteHistory();
+    indexes.forEach((id, index) -> world.checker(id).onRestoredTo(index));
+    touched.addAll(indexes.keySet());
+    touched.add(Shards.CATALOG_GROUP);
+    restored = List.copyOf(world.members());
+    restored.forEach(Server::retire);
+    mountCopies.run();
+  }
+
+  void switchOnAll() {
+    restored.forEach(Server::switchOn);
+  }
+
+  void rewriteHistory() {
     world.isRewritten = true;
     world.placements.isOff = true;
   }
 
   /** These hosts have just lost their data for good. */
-  private void onLost(List<Server<?>> hosts) {
+  void onLost(List<Server<?>> hosts) {
     Set<Long> lost = DrillOperator.idsOf(hosts);
     List<Long> groups = new ArrayList<>(world.operator.live);
     groups.add(Shards.CATALOG_GROUP);
@@ -217,13 +245,16 @@ public final class Drills {
     lost.get(0).retire();
     loseHostOrDisks(lost.get(1));
     reconnect.run();
-    if (random.oneIn(2)) {
-      afterRecovery =
-          () -> {
+    boolean returns = random.oneIn(2);
+    afterRecovery =
+        () -> {
+          advice.expect(ProblemKind.TOO_FEW_REPLICAS);
+          if (returns) {
             touched.forEach(group -> world.checker(group).outdatedHost = lost.get(0).id());
             lost.get(0).switchOn();
-          };
-    }
+            advice.expect(ProblemKind.UNEXPECTED_REPLICA);
+          }
+        };
   }
 
   private void loseHostOrDisks(Server<?> host) {
@@ -281,13 +312,11 @@ public final class Drills {
     survivor.mount(new Volume(survivor.id(), Volume.CLUSTER, files), survivor.databases);
     survivor.switchOn();
     for (Server<?> host : hosts.subList(1, hosts.size())) {
-      operator.call(
-          "add host " + host.id(),
-          shards -> shards.addHost(host.id(), Cluster.addressOf(host.id())));
       host.mount(Volume.joining(host.id(), clusterId), world.newDatabaseVolume());
       host.switchOn();
     }
     world.operator.live.stream().filter(shard -> !kept.contains(shard)).forEach(touched::add);
+    advice.expect(ProblemKind.NOT_ADMITTED);
   }
 
   /** One or two hosts start once without their volumes, and then get them back. */
@@ -320,6 +349,7 @@ public final class Drills {
     for (Server<?> host : hosts) {
       var unused = host.unmount();
     }
+    advice.expect(ProblemKind.SHARD_LOST);
   }
 
   /** A backup founds a new cluster of three or more of the hosts. */

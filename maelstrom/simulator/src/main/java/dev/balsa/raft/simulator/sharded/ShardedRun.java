@@ -129,6 +129,9 @@ public final class ShardedRun<R> implements AutoCloseable {
     convergence.checkDeadlines(world.trueMillis() - world.toleranceMillis());
     world.clients.served.clear();
     await(Property.LIVENESS, this::probeShards);
+    await(
+        Property.CONVERGENCE,
+        () -> world.diagnose().problems().stream().map(String::valueOf).toList());
   }
 
   private List<String> unfinishedCalls() {

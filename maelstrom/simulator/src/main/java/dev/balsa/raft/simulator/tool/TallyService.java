@@ -2,7 +2,9 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.service.Checked;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
@@ -10,7 +12,10 @@ import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.ShardedService;
 import dev.balsa.raft.simulator.service.ApplyHook;
+import dev.balsa.raft.simulator.service.Flawed;
+import dev.balsa.raft.spi.StateMachine;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
@@ -31,10 +36,25 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
   }
 
   /** A state machine's access to its state. */
-  private interface Holder extends Versioned {
+  private interface Holder extends Versioned, Checked, Flawed {
     Tally tally();
 
     void set(Tally next);
+
+    @Override
+    default List<Migration> migrations() {
+      return flaws().migrations;
+    }
+
+    @Override
+    default StateMachine.Snapshot canonicalState() {
+      byte[] state = tally().encode();
+      boolean hasExtraRow = flaws().hasExtraRow.getAsBoolean();
+      return out -> {
+        out.write(state);
+        out.write(hasExtraRow ? 1 : 0);
+      };
+    }
 
     default long run(long command, Runnable afterCommand) {
       Instant now = this instanceof Timed timed ? timed.now() : Instant.EPOCH;
@@ -60,6 +80,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
   private class InMemory extends TypedStateMachine<Long, Long, byte[]>
       implements Holder, ApplyHook {
 
+    private final Flaws flaws = new Flaws();
     private Tally tally = Tally.EMPTY;
     private Runnable afterCommand = () -> {};
 
@@ -69,7 +90,21 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     @Override
     public int supportedVersion() {
-      return version;
+      return flaws.migrations.isEmpty() ? version : flaws.migrations.get(0).version();
+    }
+
+    @Override
+    public Flaws flaws() {
+      return flaws;
+    }
+
+    @Override
+    protected void checkMigration(Migration migration) {}
+
+    @Override
+    protected void runSqlMigrations(List<Migration> logged, Migration.Action commit)
+        throws Exception {
+      Flaws.run(logged, commit);
     }
 
     @Override
@@ -106,13 +141,29 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
   private class Stored extends StoredMachine<Long> implements Holder {
     private static final String ROW = "tally";
 
+    private final Flaws flaws = new Flaws();
+
     Stored() {
       super(Codec.LONG);
     }
 
     @Override
     public int supportedVersion() {
-      return version;
+      return flaws.migrations.isEmpty() ? version : flaws.migrations.get(0).version();
+    }
+
+    @Override
+    public Flaws flaws() {
+      return flaws;
+    }
+
+    @Override
+    protected void checkMigration(Migration migration) {}
+
+    @Override
+    protected void runSqlMigrations(List<Migration> logged, Migration.Action commit)
+        throws Exception {
+      Flaws.run(logged, commit);
     }
 
     @Override

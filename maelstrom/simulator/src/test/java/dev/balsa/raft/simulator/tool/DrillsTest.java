@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.tool;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
@@ -10,6 +11,7 @@ import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,11 +32,16 @@ class DrillsTest {
   }
 
   @Test
-  void theClusterIsWholeAfterEachDrill() {
+  void eachProblemHasADrillAndTheAdviceMakesTheClusterWhole() {
     List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
-    assertThat(drills).hasSize(11);
+    assertThat(drills).hasSize(32);
+    List<String> undrilled =
+        new ArrayList<>(
+            Arrays.stream(ProblemKind.values()).map(kind -> "problem-" + kind).toList());
     for (int i = 0; i < drills.size(); i++) {
-      SeedResult result = run(drills.get(i), i + 1L);
+      // The later drills get even seeds, which have databases.
+      SeedResult result = run(drills.get(i), i < 11 ? i + 1L : 2);
+      undrilled.removeAll(result.marks());
       assertThat(result.marks()).contains("resize");
       if (drills.get(i).toString().endsWith("-from-backup")) {
         assertThat(result.marks())
@@ -45,6 +52,7 @@ class DrillsTest {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
     }
+    assertThat(undrilled).isEmpty();
   }
 
   @Test

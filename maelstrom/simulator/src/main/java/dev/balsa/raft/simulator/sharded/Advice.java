@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.service.SessionLimits;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.host.Cluster;
+import dev.balsa.raft.wal.sim.CrashMode;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+
+/** An operator who does only what the diagnosis says. The drill decides what is possible. */
+@NullMarked
+final class Advice {
+  private static final int MAX_STEPS = 80;
+
+  /** How often a step is tried before its alternatives. Only the first attempt meets faults. */
+  private static final int ATTEMPTS = 3;
+
+  private static final int WAITS = 15;
+
+  /** The stopped hosts that can be started. The others are gone for good. */
+  final Set<Long> startable = new TreeSet<>();
+
+  /** By host: what gives it its latest volumes back. */
+  final Map<Long, Runnable> remounts = new TreeMap<>();
+
+  /** What the operator's work outside the library does, such as freeing disk space. */
+  final Map<Action, Runnable> effects = new EnumMap<>(Action.class);
+
+  /** The groups for which a step was taken whose advice named a loss of writes. */
+  final Set<Long> givenUp = new TreeSet<>();
+
+  private final Deployment<?> world;
+  private final DrillOperator operator;
+  private final Backups backups;
+  private final Map<String, Integer> attempts = new TreeMap<>();
+
+  Advice(Deployment<?> world, DrillOperator operator, Backups backups) {
+    this.world = world;
+    this.operator = operator;
+    this.backups = backups;
+  }
+
+  /** Requires that the diagnosis comes to name this problem. */
+  void expect(ProblemKind kind) {
+    boolean isNamed =
+        operator.await(
+            () -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
+    operator.require(
+        Property.RECOVERABILITY, isNamed, "no " + kind + " in " + world.diagnose().problems());
+    world.events.merge("problem-" + kind, 1L, Long::sum);
+  }
+
+  /** Solves the first problem until none of these is left, for two seconds in a row. */
+  void follow(Predicate<Problem> which) {
+    List<Problem> left = List.of();
+    for (int steps = 0, clean = 0;
+        steps < MAX_STEPS && world.verdict().violation() == null;
+        steps++) {
+      world.passMillis(1_000);
+      Diagnosis diagnosis = world.diagnose();
+      left = diagnosis.problems().stream().filter(which).toList();
+      clean = left.isEmpty() ? clean + 1 : 0;
+      if (clean == 3) {
+        return;
+      } else if (!left.isEmpty()) {
+        world.note("diagnosis", 0, diagnosis.problems().toString());
+        solve(left.get(0));
+      }
+    }
+    operator.require(Property.RECOVERABILITY, left.isEmpty(), "the advice does not end: " + left);
+  }
+
+  private void solve(Problem problem) {
+    Step next = problem.next();
+    int attempt = attempts.merge(problem.name() + next + problem.groups(), 1, Integer::sum);
+    boolean hasFailed = attempt > (next.action() == Action.WAIT ? WAITS : ATTEMPTS);
+    boolean isHopeless = !isPossible(next) || (hasFailed && !problem.alternatives().isEmpty());
+    Runnable calm =
+        attempt == 1 && next.action() != Action.WAIT ? operator.beginFaults() : () -> {};
+    for (Step step : isHopeless ? problem.alternatives() : problem.steps()) {
+      if (isPossible(step)) {
+        world.note("follow", 0, step.toString());
+        if (!step.loss().isEmpty()
+            && !List.of(Action.DISCARD, Action.REPLACE, Action.SKIP).contains(step.action())) {
+          givenUp.addAll(step.groups());
+        }
+        take(step, attempt == 1);
+      }
+    }
+    calm.run();
+  }
+
+  private boolean isPossible(Step step) {
+    return switch (step.action()) {
+      case START_HOSTS ->
+          step.hosts().stream()
+              .anyMatch(id -> startable.contains(id) || !world.member(id).hasStopped());
+      case MOUNT_DATA -> step.hosts().stream().anyMatch(remounts::containsKey);
+      case DEPLOY_FIX -> effects.containsKey(Action.DEPLOY_FIX);
+      case RESTORE_SHARD -> backups.exists();
+      case DELETE_SHARD -> !backups.exists();
+      default -> true;
+    };
+  }
+
+  private void take(Step step, boolean mayFail) {
+    long group = step.groups().isEmpty() ? 0 : step.groups().get(0);
+    long host = step.hosts().isEmpty() ? 0 : step.hosts().get(0);
+    Set<Long> ids = new TreeSet<>(step.hosts());
+    List<Server<?>> hosts = new ArrayList<>(ids.stream().map(world::member).toList());
+    effects.getOrDefault(step.action(), () -> {}).run();
+    switch (step.action()) {
+      case WAIT, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK -> {}
+      case START_HOSTS ->
+          hosts.stream().filter(each -> startable.remove(each.id())).forEach(Server::switchOn);
+      case STOP_HOSTS -> hosts.forEach(Server::retire);
+      case RESTART_HOSTS, DEPLOY_FIX -> hosts.forEach(each -> each.crash(CrashMode.KEEP_ALL));
+      case MOUNT_DATA ->
+          ids.stream().filter(remounts::containsKey).map(remounts::remove).forEach(Runnable::run);
+      case RECOVER -> step.groups().forEach(each -> recover(each, 0));
+      case RECOVER_FROM -> recover(group, host);
+      case REINSTATE ->
+          operator.count(
+              ShardEvent.REINSTATE, group, shards -> shards.reinstateReplica(group, host));
+      case DISCARD -> {
+        world.deletions(group).forget(host);
+        operator.call(step.text(), shards -> shards.discardReplica(group, host));
+      }
+      case RESTORE_SHARD -> backups.restoreShard(group, mayFail);
+      case DELETE_SHARD -> {
+        world.operator.live.remove(Long.valueOf(group));
+        world.placements.doomed.add(group);
+        operator.count(ShardEvent.DELETE, group, shards -> shards.delete(group));
+      }
+      case SKIP -> onReplica(step, node -> node.skipEntry(step.number(), ids));
+      case CHECK -> onReplica(step, RaftNode::checkState);
+      case RESTART_REPLICA ->
+          operator.callOn(hosts.get(0), step.text(), shards -> shards.restartReplica(group));
+      case REPLACE -> {
+        operator.callOn(hosts.get(0), step.text(), shards -> shards.replaceReplica(group));
+        operator.await(
+            () -> hosts.get(0).node(group).filter(node -> !node.isRestoring()).isPresent());
+      }
+      case CANCEL_MOVE ->
+          operator.count(ShardEvent.CANCEL_MOVE, group, shards -> shards.cancelMove(group));
+      case RESIZE -> {
+        world.placements.allow(group, ids.size());
+        operator.count(
+            ShardEvent.RESIZE,
+            group,
+            shards ->
+                group == Shards.CATALOG_GROUP
+                    ? shards.setCatalogVoters(ids)
+                    : shards.resize(group, ids));
+      }
+      case DRAIN -> operator.count(ShardEvent.DRAIN, host, shards -> shards.drain(host));
+      case CANCEL_DRAIN -> operator.call(step.text(), shards -> shards.cancelDrain(host));
+      case REMOVE ->
+          operator.count(ShardEvent.REMOVE_HOST, host, shards -> shards.removeHost(host));
+      case ADD ->
+          operator.count(
+              ShardEvent.ADD_HOST, host, shards -> shards.addHost(host, Cluster.addressOf(host)));
+      case SET_SESSION_LIMITS ->
+          operator.call(
+              step.text(), shards -> shards.client(group).changeLimits(SessionLimits.DEFAULT));
+      case RAISE_VERSION ->
+          operator.call(step.text(), shards -> shards.raiseVersion((int) step.number()));
+      default -> operator.require(Property.RECOVERABILITY, false, "no drill needs: " + step);
+    }
+  }
+
+  private void onReplica(Step step, Function<RaftNode<?>, CompletableFuture<?>> call) {
+    long group = step.groups().get(0);
+    operator.anyHosts(Deployment.HOSTS).stream()
+        .filter(host -> host.node(group).isPresent())
+        .findFirst()
+        .ifPresent(
+            host ->
+                operator.callOn(
+                    host,
+                    step.text(),
+                    shards ->
+                        host.node(group).map(call).orElseGet(() -> unknown("it does not run"))));
+  }
+
+  private void recover(long group, long source) {
+    world.groups().allowRecoveries();
+    operator.briefly(
+        () ->
+            operator.count(
+                ShardEvent.RECOVER,
+                group,
+                shards ->
+                    shards.planRecovery(group, source).thenCompose(plan -> confirm(shards, plan))));
+  }
+
+  /** The operator confirms only that hosts are stopped which are. */
+  private CompletableFuture<?> confirm(Shards<?, ?, ?> shards, RecoveryPlan plan) {
+    world.note("plan", plan.source(), plan.toString());
+    return plan.unreachable().stream().allMatch(host -> world.member(host).hasStopped())
+        ? shards.recover(plan)
+        : unknown("a running host has not answered");
+  }
+
+  private static CompletableFuture<?> unknown(String why) {
+    return CompletableFuture.failedFuture(new OutcomeUnknownException(why));
+  }
+}

@@ -1,0 +1,378 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.service.SessionLimits;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.disk.Volume;
+import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
+import dev.balsa.raft.simulator.host.Feature;
+import dev.balsa.raft.simulator.host.Machine;
+import dev.balsa.raft.simulator.service.FailingCommands;
+import dev.balsa.raft.simulator.service.Flawed;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Drills that each create one of the diagnosis's problems, on a new shard of three hosts, and
+ * require its name. The other problems have their drill in {@link Drills}.
+ */
+@NullMarked
+public final class ProblemDrills {
+  private final Drills drills;
+  private final Deployment<?> world;
+  private final DrillOperator operator;
+  private final Advice advice;
+  private final SeededRandom random;
+  private final List<Server<?>> hosts;
+  private final Server<?> victim;
+  private final long shard;
+
+  private ProblemDrills(Drills drills) {
+    this.drills = drills;
+    this.world = drills.world;
+    this.operator = drills.operator;
+    this.advice = drills.advice;
+    this.random = drills.random;
+    this.hosts = operator.anyHosts(Deployment.REPLICAS);
+    this.victim = hosts.get(0);
+    this.shard = operator.createAndUse(hosts);
+  }
+
+  public static Fault problem(Consumer<ProblemDrills> steps) {
+    return Drills.drill(
+        drills -> {
+          ProblemDrills prepared = new ProblemDrills(drills);
+          if (prepared.shard != 0 && drills.world.verdict().violation() == null) {
+            steps.accept(prepared);
+          }
+        });
+  }
+
+  /** Clients call the shard until the condition holds. */
+  private void callUntil(BooleanSupplier condition) {
+    boolean[] isOpen = {false};
+    operator.await(
+        () -> {
+          if (!isOpen[0]) {
+            isOpen[0] = true;
+            world.clients.call(shard, () -> isOpen[0] = false);
+          }
+          return condition.getAsBoolean();
+        });
+  }
+
+  private void expectUnderLoad(ProblemKind kind) {
+    drills.mayPause = true;
+    callUntil(() -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
+    advice.expect(kind);
+  }
+
+  /** The hosts stop, and may be gone for good. */
+  private void stop(List<Server<?>> some) {
+    drills.mayPause = true;
+    if (random.oneIn(2)) {
+      advice.startable.addAll(DrillOperator.idsOf(some));
+    } else {
+      drills.onLost(some);
+    }
+    some.forEach(Server::retire);
+  }
+
+  public void stopHost() {
+    stop(List.of(victim));
+    advice.expect(
+        world.placements.all().stream().allMatch(each -> each.voters().size() > 2)
+            ? ProblemKind.HOST_DOWN
+            : ProblemKind.NO_QUORUM);
+  }
+
+  public void stopMajority() {
+    stop(hosts.subList(0, 2));
+    advice.expect(ProblemKind.NO_QUORUM);
+  }
+
+  public void isolateHost() {
+    drills.mayPause = true;
+    advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
+    advice.expect(ProblemKind.HOST_UNREACHABLE);
+  }
+
+  public void restartReplicas() {
+    hosts.forEach(Server::retire);
+    hosts.forEach(Server::switchOn);
+    advice.expect(ProblemKind.NO_LEADER);
+  }
+
+  public void replaceDisk() {
+    drills.onLost(List.of(victim));
+    var unused = victim.unmount();
+    advice.expect(ProblemKind.REPAIRING);
+  }
+
+  /** Two of the shard's hosts start on empty volumes. Their own may still exist. */
+  public void emptyMajority() {
+    drills.mayPause = true;
+    // Two emptied founders would found the catalog again.
+    List<Server<?>> emptied =
+        operator.anyHosts(Deployment.HOSTS).stream()
+            .filter(host -> host.id() > Deployment.REPLICAS)
+            .limit(1)
+            .toList();
+    List<Server<?>> on = new ArrayList<>(emptied);
+    operator.anyHosts(Deployment.HOSTS).stream()
+        .filter(host -> host.id() <= Deployment.REPLICAS)
+        .limit(2)
+        .forEach(on::add);
+    operator.createAndUse(on);
+    boolean areGone = random.oneIn(2);
+    if (areGone) {
+      drills.onLost(on.subList(0, 2));
+    }
+    for (Server<?> host : on.subList(0, 2)) {
+      Runnable remount = host.unmount();
+      if (!areGone) {
+        advice.remounts.put(host.id(), remount);
+      }
+    }
+    advice.expect(ProblemKind.EMPTIED_HOSTS);
+  }
+
+  /** All founders start without their volumes, and found the catalog again. */
+  public void foundTwice() {
+    drills.mayPause = true;
+    drills.rewriteHistory();
+    List<Server<?>> running = List.copyOf(world.members());
+    running.forEach(Server::retire);
+    for (Server<?> founder : world.allMachines().subList(0, Deployment.REPLICAS)) {
+      Runnable remount = founder.unmount();
+      advice.remounts.put(founder.id(), running.contains(founder) ? remount : founder::retire);
+      founder.switchOn();
+    }
+    world.passMillis(3_000);
+    running.forEach(Server::switchOn);
+    advice.expect(ProblemKind.TWO_FOUNDINGS);
+  }
+
+  /** What mounts copies of the host's volumes as they are now. */
+  private Runnable copyOf(Server<?> host) {
+    Volume log = new Volume(host.disk().volume());
+    DatabaseVolume databases = world.newDatabaseVolume();
+    host.databases.image().writeTo(databases.path);
+    return () -> host.mount(log, databases);
+  }
+
+  /** A host returns on copies from before its shard moved away, and cannot reach the others. */
+  public void serveOldCopy() {
+    drills.mayPause = true;
+    long moved = operator.createAndUse(List.of(victim));
+    Runnable restore = copyOf(victim);
+    operator.insist(
+        ShardEvent.MOVE, moved, shards -> shards.move(moved, victim.id(), hosts.get(1).id()));
+    drills.rewriteHistory();
+    world.checker(moved).outdatedHost = victim.id();
+    advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
+    restore.run();
+    advice.expect(ProblemKind.SUPERSEDED_REPLICA);
+  }
+
+  /**
+   * Two of the shard's hosts return on older copies, and elect a leader before the third is back.
+   */
+  public void restoreMajority() {
+    List<Runnable> restores = hosts.subList(0, 2).stream().map(this::copyOf).toList();
+    drills.restoreAll(() -> operator.use(shard), () -> restores.forEach(Runnable::run));
+    hosts.subList(0, 2).forEach(Server::switchOn);
+    operator.await(() -> hosts.stream().anyMatch(this::leads));
+    drills.switchOnAll();
+    advice.expect(ProblemKind.STALE_DIRECTORY);
+  }
+
+  private boolean leads(Server<?> host) {
+    return host.node(shard).filter(node -> node.status().role() == RoleType.LEADER).isPresent();
+  }
+
+  /** All logs are restored to an earlier time than the databases. */
+  public void restoreOlderLogs() {
+    if (!world.has(Feature.DATABASES)) {
+      return;
+    }
+    List<Runnable> restores = new ArrayList<>();
+    for (Server<?> host : world.members()) {
+      Volume log = new Volume(host.disk().volume());
+      restores.add(() -> host.mount(log, host.databases));
+    }
+    Runnable write =
+        () -> {
+          long before = world.checker(shard).lastKeptEntry();
+          callUntil(() -> world.checker(shard).lastKeptEntry() > before + 2);
+          world.passMillis(500);
+          for (Server<?> host : hosts) {
+            operator.callOn(
+                host,
+                "snapshot",
+                shards ->
+                    shards.replica(shard).thenCompose(replica -> replica.node().takeSnapshot()));
+          }
+        };
+    drills.restoreAll(write, () -> restores.forEach(Runnable::run));
+    drills.switchOnAll();
+    advice.expect(ProblemKind.REPAIR_BLOCKED);
+  }
+
+  /** All replicas throw for a command. There may be no corrected code. */
+  public void haltGroup() {
+    FailingCommands.Command command = world.failingCommands(shard).failNext();
+    // An automatic skip could be half done when the corrected code arrives.
+    if (random.oneIn(2) && !world.has(Feature.AUTOMATIC_SKIPS)) {
+      advice.effects.put(Action.DEPLOY_FIX, () -> command.isFixed = true);
+    }
+    expectUnderLoad(ProblemKind.GROUP_HALTED);
+  }
+
+  public void haltReplica() {
+    world.failingCommands(shard).failNextOn(machineOfVictim());
+    expectUnderLoad(ProblemKind.REPLICA_HALTED);
+  }
+
+  private ObservedStateMachine<?> machineOfVictim() {
+    operator.await(() -> victim.node(shard).isPresent());
+    return Objects.requireNonNull(victim.hosted().byGroup.get(shard));
+  }
+
+  public void stopReplica() {
+    operator.callOn(victim, "stop " + shard, shards -> victim.host().stopGroup(shard));
+    advice.expect(ProblemKind.REPLICA_FAILED);
+  }
+
+  public void fillDisk() {
+    victim.disk().refuseOverwrites();
+    advice.effects.put(Action.FREE_SPACE, victim.disk()::freeRoom);
+    expectUnderLoad(ProblemKind.DISK_FULL);
+  }
+
+  public void stallDisk() {
+    victim.disk().stall(true);
+    advice.effects.put(Action.CHECK_DISK, () -> victim.disk().stall(false));
+    expectUnderLoad(ProblemKind.DISK_FAILING);
+  }
+
+  public void blockApply() {
+    if (!world.options().applyOnLoop()) {
+      victim.slowApply(Machine.HANGS);
+      advice.effects.put(Action.RESTART_HOSTS, () -> victim.slowApply(0));
+      expectUnderLoad(ProblemKind.APPLY_STALLED);
+    }
+  }
+
+  /** A move's target stops, or a host is drained although a shard is on all hosts. */
+  public void blockMove() {
+    if (random.oneIn(3)) {
+      operator.createAndUse(operator.anyHosts(Deployment.HOSTS));
+      world.admin.once("drain", shards -> shards.drain(victim.id()), failure -> {});
+    } else {
+      stopMoveTarget();
+    }
+    advice.expect(ProblemKind.MOVE_STUCK);
+  }
+
+  private void stopMoveTarget() {
+    Server<?> target =
+        operator.anyHosts(Deployment.HOSTS).stream()
+            .filter(host -> !hosts.contains(host))
+            .findFirst()
+            .orElseThrow();
+    // Its replica cannot be stored, so the move does not get past its first step.
+    target.disk().stall(true);
+    world.admin.once(
+        () -> victim,
+        "move " + shard,
+        shards -> shards.move(shard, victim.id(), target.id()),
+        failure -> {});
+    operator.await(() -> operator.info(shard).filter(info -> info.to() != 0).isPresent());
+    stop(List.of(target));
+    target.disk().stall(false);
+  }
+
+  public void removeRunningHost() {
+    operator.insist(ShardEvent.DRAIN, victim.id(), shards -> shards.drain(victim.id()));
+    operator.await(
+        () ->
+            operator.callOn(hosts.get(1), "remove", shards -> shards.removeHost(victim.id()))
+                == DrillOperator.Outcome.DONE);
+    drills.mayPause = true;
+    advice.expect(ProblemKind.MEMBER_REMOVED);
+  }
+
+  public void fillSessionTable() {
+    drills.mayPause = true;
+    operator.callOn(victim, "open a session", shards -> shards.client(shard).openSession());
+    operator.callOn(
+        victim,
+        "limit",
+        shards -> shards.client(shard).changeLimits(SessionLimits.DEFAULT.withMaxSessions(1)));
+    advice.expect(ProblemKind.SESSION_TABLE_FULL);
+  }
+
+  /** One replica gets a row that the others lack, until its state is replaced. */
+  public void editReplica() {
+    ObservedStateMachine<?> machine = machineOfVictim();
+    if (machine.delegate() instanceof Flawed flawed) {
+      ObservedStateMachine.Origin edited = machine.origin();
+      flawed.flaws().hasExtraRow = () -> machine.origin().equals(edited);
+      operator.callOn(
+          hosts.get(1),
+          "check",
+          shards -> shards.replica(shard).thenCompose(replica -> replica.node().checkState()));
+      advice.expect(ProblemKind.REPLICAS_DIFFER);
+    }
+  }
+
+  /** A new release has a migration that the rows violate, until a corrected one is deployed. */
+  public void refuseMigration() {
+    if (machineOfVictim().delegate() instanceof Flawed) {
+      int version = ++world.lastVersion;
+      deploy(world, version, true);
+      operator.briefly(
+          () -> operator.count(ShardEvent.RAISE, version, shards -> shards.raiseVersion(version)));
+      advice.effects.put(
+          Action.RAISE_VERSION,
+          () -> {
+            advice.effects.remove(Action.RAISE_VERSION);
+            deploy(world, version, false);
+          });
+      advice.expect(ProblemKind.MIGRATION_REFUSED);
+    }
+  }
+
+  private <R> void deploy(Deployment<R> on, int version, boolean isRefused) {
+    on.members().forEach(host -> host.deploy(withMigration(host.release, version, isRefused)));
+    operator.await(() -> on.members().stream().allMatch(Server::isUp));
+    world.passMillis(2_000);
+  }
+
+  private static <C, R, M extends TypedMachine<C, R>> Release<C, R, M> withMigration(
+      Release<C, R, M> old, int version, boolean isRefused) {
+    return new Release<>(
+        version,
+        old.codec(),
+        shard -> {
+          M machine = old.machines().apply(shard);
+          ((Flawed) machine).flaws().migrateTo(version, isRefused);
+          return machine;
+        },
+        old.workload(),
+        old.queries(),
+        old.checkedState());
+  }
+}
