@@ -19,6 +19,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Diagnosis(List<Problem> problems) {
+  /** One host cannot know which side is wrong. */
+  private static final List<ProblemKind> ABOUT_OTHERS =
+      List.of(
+          ProblemKind.TWO_FOUNDINGS, ProblemKind.SUPERSEDED_REPLICA, ProblemKind.STALE_DIRECTORY);
+
   /** Copies the list. */
   public Diagnosis {
     problems = List.copyOf(problems);
@@ -53,8 +58,8 @@ public record Diagnosis(List<Problem> problems) {
                 case REPAIRING -> Action.WAIT;
                 default -> Action.STATUS;
               };
-          // These two are about the other side, which this host cannot name.
-          boolean isOwn = kind != ProblemKind.TWO_FOUNDINGS && kind != ProblemKind.STALE_DIRECTORY;
+
+          boolean isOwn = !ABOUT_OTHERS.contains(kind);
           List<Step> steps = List.of(new Step(action, group, self, 0, ""));
           found.add(
               new Problem(

@@ -34,6 +34,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -96,6 +97,7 @@ final class GroupRules {
 
   void diagnose() {
     findOldCopies();
+    findUnseenRivals();
     if (shard != null && !shard.isLive()) {
       findUnexpectedReplicas(shard);
       return;
@@ -139,6 +141,26 @@ final class GroupRules {
         } else {
           add(SUPERSEDED_REPLICA, host, "", stop);
         }
+      }
+    }
+  }
+
+  /** A replica may have met another founding on a host that was not asked. */
+  private void findUnseenRivals() {
+    boolean isSeen =
+        all.stream().map(ReplicaReport::founding).filter(each -> !each.isNone()).distinct().count()
+            > 1;
+    // The catalog also speaks for shards that do not run on its host.
+    BooleanSupplier isExplained =
+        () -> !service.hosts.containsAll(service.reports.keySet()) || service.hasCopies();
+    for (ProblemKind kind : List.of(TWO_FOUNDINGS, SUPERSEDED_REPLICA)) {
+      ReplicaReport witness = furthest(each -> each.has(kind));
+      if (witness != null && !isSeen && (kind == TWO_FOUNDINGS || !isExplained.getAsBoolean())) {
+        add(
+            kind,
+            NO_HOSTS,
+            witness.detail(kind),
+            step(Action.FIND_OTHER_SIDE, List.of(witness.host())));
       }
     }
   }
@@ -328,7 +350,8 @@ final class GroupRules {
     return shard == null
         ? new Step[] {step(Action.RESTORE_CLUSTER, NO_HOSTS).losing(loss)}
         : new Step[] {
-          step(Action.RESTORE_SHARD, NO_HOSTS).losing(loss),
+          step(Action.RESTORE_SHARD, shard.replicas().stream().filter(service::isDown).toList())
+              .losing(loss),
           step(Action.DELETE_SHARD, NO_HOSTS).losing("only without a backup: all its data is lost")
         };
   }

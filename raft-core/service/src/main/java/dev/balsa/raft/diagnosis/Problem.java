@@ -48,7 +48,9 @@ public record Problem(
 
   /** One sentence that says what is wrong. */
   public String summary() {
-    return kind.sentence.formatted(Step.named("host", hosts), Step.named("group", groups))
+    return kind.sentence.formatted(
+            hosts.isEmpty() ? "unknown hosts" : Step.named("host", hosts),
+            Step.named("group", groups))
         + (detail.isEmpty() ? "" : " (" + detail + ")");
   }
 

@@ -13,7 +13,7 @@ public enum ProblemKind {
       "Each side may acknowledge writes that the other never gets."),
   /** A replica still leads a group that was recovered or moved elsewhere. */
   SUPERSEDED_REPLICA(
-      "%2$s: an old copy still serves on %1$s",
+      "%2$s: an old copy still runs on %1$s",
       "What the old copy acknowledges is not in the real group."),
   /** Too few voters run. */
   NO_QUORUM("%2$s: no quorum without %1$s", "Requests fail. Nothing is lost yet."),

@@ -117,7 +117,10 @@ record ReplicaReport(
     long self = node.self().id();
     NodeState state = node.state();
     HaltedEntry halt = node.haltedEntry().orElse(null);
-    found.add(ProblemKind.TWO_FOUNDINGS, !status.foundingConflict().isEmpty(), "");
+    String conflict = status.foundingConflict();
+    boolean isRecovered = conflict.contains("superseded") && !conflict.contains("founded twice");
+    found.add(ProblemKind.SUPERSEDED_REPLICA, isRecovered, withoutAdvice(conflict));
+    found.add(ProblemKind.TWO_FOUNDINGS, !isRecovered && !conflict.isEmpty(), "");
     found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
     if (state == NodeState.FAILED && halt != null) {
       // The command and the exception may show clients' data, so they are left out.
@@ -146,13 +149,17 @@ record ReplicaReport(
     for (RepairStatus repair : node.repairs()) {
       boolean isBlocked = repair.phase() == RepairStatus.Phase.BLOCKED;
       boolean hasMore = LOST_WRITES.matcher(repair.description()).find();
-      // What follows the finding is advice from one host's point of view.
-      String finding = repair.description().split("; |\\. ", 2)[0];
+      String finding = withoutAdvice(repair.description());
       found.add(ProblemKind.STALE_DIRECTORY, isBlocked && hasMore, "");
       found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);
       found.add(ProblemKind.REPAIRING, !isBlocked, finding);
     }
     return found.byName;
+  }
+
+  /** What follows the finding is advice from one host's point of view. */
+  private static String withoutAdvice(String message) {
+    return message.split("; |\\. ", 2)[0];
   }
 
   private record Findings(Map<String, String> byName) {

@@ -45,6 +45,12 @@ final class ServiceRules {
     return groups.containsKey(Shards.CATALOG_GROUP);
   }
 
+  /** Whether a host that has answered keeps an unexpected replica. */
+  boolean hasCopies() {
+    return shards.values().stream()
+        .anyMatch(row -> row.copies().stream().anyMatch(reports::containsKey));
+  }
+
   boolean hasOneGroup() {
     return groups.size() == 1;
   }

@@ -24,6 +24,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     WAIT("wait, and look again"),
     START_HOSTS("start %s"),
     STOP_HOSTS("stop %s, and keep the files"),
+    FIND_OTHER_SIDE("find the other side in the log of %s, and stop it or add it to --endpoints"),
     RESTART_HOSTS("correct the cause in the log of %s, and restart one host at a time"),
     CONNECT_HOSTS("check the network, addresses and certificates of %s"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
@@ -85,8 +86,15 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
       return action.format.formatted(named("host", hosts), group);
     }
     String ids = hosts.stream().map(MemberId::text).collect(Collectors.joining(","));
-    String without = action == Action.SKIP && !hosts.isEmpty() ? " --without " + ids : "";
-    return "balsa-admin " + action.format.formatted(ids, group, number) + without;
+    String down =
+        switch (action) {
+          case SKIP -> " --without " + ids;
+          case RESTORE_SHARD -> " --stopped " + ids;
+          default -> "";
+        };
+    return "balsa-admin "
+        + action.format.formatted(ids, group, number)
+        + (hosts.isEmpty() ? "" : down);
   }
 
   private static String idOf(long group) {

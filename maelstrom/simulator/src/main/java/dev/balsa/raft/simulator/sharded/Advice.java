@@ -130,7 +130,7 @@ final class Advice {
     List<Server<?>> hosts = new ArrayList<>(ids.stream().map(world::member).toList());
     effects.getOrDefault(step.action(), () -> {}).run();
     switch (step.action()) {
-      case WAIT, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK -> {}
+      case WAIT, FIND_OTHER_SIDE, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK -> {}
       case START_HOSTS ->
           hosts.stream().filter(each -> startable.remove(each.id())).forEach(Server::switchOn);
       case STOP_HOSTS -> hosts.forEach(Server::retire);

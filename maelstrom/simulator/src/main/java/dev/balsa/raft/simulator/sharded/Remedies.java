@@ -30,6 +30,7 @@ record Remedies(Deployment<?> world, DrillOperator operator, Advice advice) {
     Map<Long, Long> acknowledged = new TreeMap<>();
     shards.forEach(
         id -> acknowledged.put(id, world.checker(id).lastEntryUpTo(world.checker(id).seenIndex)));
+    operator.await(() -> world.members().stream().allMatch(Server::isUp));
     Set<Long> withData = new TreeSet<>(shards.stream().filter(this::hasData).toList());
     advice.follow(problem -> problem.kind().severity() == ProblemKind.Severity.CRITICAL);
     drill.afterRecovery.run();
