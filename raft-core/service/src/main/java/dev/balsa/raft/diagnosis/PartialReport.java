@@ -66,6 +66,7 @@ public final class PartialReport {
             committed.index() > 0,
             haltedAt,
             List.of(),
+            List.of(),
             findings.entrySet().stream()
                 .collect(
                     Collectors.toMap(
@@ -91,6 +92,6 @@ public final class PartialReport {
 
   /** The report, given the hosts to which this one is connected. */
   public HostReport build(Collection<Long> connected) {
-    return HostReport.of(host, List.copyOf(replicas), List.copyOf(shards), connected::contains);
+    return new HostReport(host, replicas, List.copyOf(shards), List.copyOf(connected), List.of());
   }
 }

@@ -85,7 +85,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     if (!isCommand()) {
       return action.format.formatted(named("host", hosts), group);
     }
-    String ids = hosts.stream().map(MemberId::text).collect(Collectors.joining(","));
+    String ids = hosts.stream().map(String::valueOf).collect(Collectors.joining(","));
     String down =
         switch (action) {
           case SKIP -> " --without " + ids;
