@@ -12,6 +12,7 @@ import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.MachineContext;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -32,8 +34,6 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
-import org.rocksdb.WriteBatchWithIndex;
-import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,9 +42,11 @@ import org.slf4j.LoggerFactory;
  * {@link #get}, {@link #scan}, {@link #put} and {@link #delete}. It may implement {@link Timed} and
  * {@link Versioned}.
  *
- * <p>Each batch is one atomic write, which includes the applied index and the sessions. Those are
- * kept apart from the keys of the subclass. A command that throws {@code RejectedException.of}
- * leaves none of its writes. A storage error fails the batch, even if {@code apply} catches it.
+ * <p>The writes of many batches gather on the heap, where reads see them, and are stored in one
+ * atomic write with the applied index and the sessions. A subclass that overrides {@link #commit}
+ * gets a write for each batch. The library's keys are kept apart from those of the subclass. A
+ * command that throws {@code RejectedException.of} leaves none of its writes. A storage error fails
+ * the batch, even if {@code apply} catches it.
  *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *
@@ -74,16 +76,14 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   }
 
   private final List<RocksView> views = new ArrayList<>();
-  private ReadOptions reads;
-  private WriteOptions writes;
-  private WriteBatchWithIndex pending;
+  private final boolean overridesCommit = overridesCommit(getClass());
   private SafeOptions options;
   private MachineContext context;
   private Path directory;
   private RocksDB db;
 
-  /** Whether {@link #pending} has a save point before the writes of the current command. */
-  private boolean hasSavePoint;
+  /** Replaced after a commit, never cleared: a read on another thread must not lose entries. */
+  private volatile PendingWrites pending = new PendingWrites();
 
   private boolean hasWarnedOfWrite;
   private boolean isHalfInstalled;
@@ -105,10 +105,10 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);
   }
 
-  /** The value of a key, including the changes of the current batch; null if there is none. */
+  /** The value of a key, including uncommitted changes; null if there is none. */
   protected final byte @Nullable [] get(byte[] key) {
     try {
-      return pending.getFromBatchAndDB(database(), reads, prefixed(DATA, key));
+      return pending.get(database(), prefixed(DATA, key));
     } catch (RocksDBException e) {
       throw unreadable(e);
     }
@@ -117,13 +117,13 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   /** Adds a value to the current batch. Only for {@code apply} and {@code onTime}. */
   protected final void put(byte[] key, byte[] value) throws RocksDBException {
     beforeWrite(key, value);
-    pending.put(prefixed(DATA, key), value);
+    pending.put(prefixed(DATA, key), value.clone());
   }
 
   /** Deletes a key, which need not exist. Only for {@code apply} and {@code onTime}. */
   protected final void delete(byte[] key) throws RocksDBException {
     beforeWrite(key);
-    pending.delete(prefixed(DATA, key));
+    pending.put(prefixed(DATA, key), null);
   }
 
   private void beforeWrite(byte[]... parts) {
@@ -132,10 +132,6 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       onWriteInRead();
     }
     recordWriteForReplay((Object[]) parts);
-    if (!hasSavePoint) {
-      pending.setSavePoint();
-      hasSavePoint = true;
-    }
   }
 
   private void onWriteInRead() {
@@ -153,7 +149,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected R aroundCommand(Callable<R> command) throws Exception {
-    hasSavePoint = false;
+    pending.beginCommand();
     R result;
     try {
       result = command.call();
@@ -163,15 +159,13 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       throw e;
     }
     requireNoFailure();
+    pending.keepCommand();
     return result;
   }
 
   @Override
   protected void undoRejectedCommand() throws RocksDBException {
-    if (hasSavePoint) {
-      hasSavePoint = false;
-      pending.rollbackToSavePoint();
-    }
+    pending.undoCommand();
   }
 
   @Override
@@ -187,7 +181,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   /**
    * Copies the first entries whose keys begin with {@code prefix}, in unsigned byte order,
-   * including the changes of the current batch.
+   * including uncommitted changes.
    *
    * @param limit the most entries to return; at least 0
    */
@@ -202,27 +196,17 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     }
     requireOpen();
     byte[] common = prefixed(DATA, prefix);
-    List<Map.Entry<byte[], byte[]>> entries = new ArrayList<>();
-    // The bound keeps RocksDB from stepping over the deleted keys of other prefixes. It does not
-    // apply to the pending write.
+    byte[] first = Arrays.compareUnsigned(from, prefix) > 0 ? prefixed(DATA, from) : common;
+    // The bound keeps RocksDB from stepping over the deleted keys of other prefixes.
     byte[] end = endOf(common);
+    PendingWrites writes = pending; // before the iterator, which misses a later commit
     try (Slice bound = new Slice(end);
         ReadOptions bounded = inOrder();
-        RocksIterator stored = database().newIterator(bounded.setIterateUpperBound(bound));
-        RocksIterator row = pending.newIteratorWithBase(stored)) {
-      row.seek(Arrays.compareUnsigned(from, prefix) > 0 ? prefixed(DATA, from) : common);
-      for (; entries.size() < limit && row.isValid(); row.next()) {
-        byte[] key = row.key();
-        if (Arrays.compareUnsigned(key, end) >= 0) {
-          break;
-        }
-        entries.add(Map.entry(Arrays.copyOfRange(key, 1, key.length), row.value()));
-      }
-      row.status();
+        RocksIterator stored = database().newIterator(bounded.setIterateUpperBound(bound))) {
+      return writes.scan(stored, first, end, limit);
     } catch (RocksDBException e) {
       throw unreadable(e);
     }
-    return entries;
   }
 
   /** With a prefix extractor, a seek would otherwise skip the files that lack its prefix. */
@@ -237,6 +221,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     if (options.hasForeignFormat) {
       throw new IOException("a state check needs RocksDB's default comparator and table format");
     }
+    commitOpenBatches();
     views.removeIf(RocksView::isReleased);
     RocksView view = new RocksView(database(), directory, DATA);
     views.add(view);
@@ -251,10 +236,13 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       lines.add(hex.formatHex(entry.getKey()) + " " + hex.formatHex(entry.getValue()));
     }
     try {
+      commitOpenBatches(); // session rows are written only at a commit
       readSessionRows(
           (key, row) -> lines.add("session row " + hex.formatHex(key) + " " + hex.formatHex(row)));
     } catch (RocksDBException e) {
       throw unreadable(e);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
     return String.join("\n", lines);
   }
@@ -266,7 +254,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   protected void deleteSessionRow(byte[] key) throws RocksDBException {
-    pending.delete(prefixed(SESSION, key));
+    pending.put(prefixed(SESSION, key), null);
   }
 
   @Override
@@ -296,7 +284,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     // One write, so that a crash keeps both the changes and their index, or neither.
     pending.put(INDEX, Codec.LONG.encode(index));
     try {
-      database().write(writes, pending);
+      pending.writeTo(database());
     } catch (RocksDBException e) {
       failure = RocksFailures.causedBy(RocksFailures.classify(directory, e), e);
       throw failure;
@@ -304,9 +292,36 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     discardPending();
   }
 
+  @Override
+  protected long openTransactionBytes() {
+    // An override may rely on its call after each batch. A scan merges the pending writes in byte
+    // order, which a foreign format lacks. A failure must fail the batch that has met it.
+    boolean commitsNow = overridesCommit || options.hasForeignFormat || failure != null;
+    return commitsNow ? Long.MAX_VALUE : pending.bytes();
+  }
+
+  private static boolean overridesCommit(Class<?> type) {
+    try {
+      return type.getDeclaredMethod("commit", long.class).getDeclaringClass() != RocksMachine.class;
+    } catch (NoSuchMethodException e) {
+      return overridesCommit(Objects.requireNonNull(type.getSuperclass()));
+    }
+  }
+
+  private void commitOpenBatches() throws IOException {
+    try {
+      commitOpenTransaction();
+    } catch (RocksDBException e) {
+      throw RocksFailures.classify(directory, e);
+    } catch (IOException | RuntimeException e) {
+      throw e;
+    } catch (Exception e) {
+      throw new IOException(e);
+    }
+  }
+
   private void discardPending() {
-    pending.clear();
-    hasSavePoint = false;
+    pending = new PendingWrites();
     failure = null;
   }
 
@@ -316,9 +331,6 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     directory = context.directory();
     if (options == null) {
       RocksNative.load(context.temporaryDirectory());
-      reads = new ReadOptions();
-      writes = new WriteOptions();
-      pending = new WriteBatchWithIndex(true);
       options = new SafeOptions();
     }
     chooseOptions();
@@ -395,6 +407,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   @Override
   public CompletionStage<Long> flush() {
     try {
+      commitOpenBatches();
       database().flushWal(true); // syncWal would miss the buffer of setManualWalFlush
       return CompletableFuture.completedFuture(storedIndex());
     } catch (RocksDBException e) {
@@ -406,6 +419,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
 
   @Override
   public Checkpoint checkpoint(Path target) throws IOException {
+    commitOpenBatches();
     try (var checkpoint = org.rocksdb.Checkpoint.create(database())) {
       checkpoint.createCheckpoint(RocksNative.nameOf(target)); // hard links to the table files
       return Checkpoint.COMPLETE;
@@ -449,9 +463,7 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     if (db != null) {
       db.close();
     }
-    if (pending != null && pending.isOwningHandle()) {
-      discardPending();
-    }
+    discardPending();
   }
 
   @Override
@@ -460,9 +472,6 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       return;
     }
     closeDatabase();
-    pending.close();
-    writes.close();
-    reads.close();
     options.close();
   }
 

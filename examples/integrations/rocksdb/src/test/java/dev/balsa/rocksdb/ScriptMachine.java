@@ -8,6 +8,7 @@ import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.MachineContext;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,7 +25,7 @@ import org.rocksdb.RocksDBException;
  * Runs commands such as {@code put,a,1;scan,a;reject}, and returns what they read. A test applies
  * entries to it as a host would.
  */
-final class ScriptMachine extends RocksMachine<String, String> {
+class ScriptMachine extends RocksMachine<String, String> {
   static final int SCAN_LIMIT = 3;
 
   /** Records the group's settings, after which a command can be rejected. */
@@ -104,6 +105,10 @@ final class ScriptMachine extends RocksMachine<String, String> {
       }
     }
     return read.toString();
+  }
+
+  MachineControl.Transactions transactions() {
+    return machineControl().orElseThrow().transactions().orElseThrow();
   }
 
   /** The entry of a command with an idempotency key. */
