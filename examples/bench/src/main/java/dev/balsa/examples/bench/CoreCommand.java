@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.examples.bench;
 
+import dev.balsa.examples.bench.core.CoreMember;
 import dev.balsa.examples.bench.core.CoreMode;
 import dev.balsa.examples.bench.core.IdleNodes;
+import dev.balsa.examples.bench.measure.MemberJvm;
+import java.io.File;
+import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -54,13 +60,21 @@ final class CoreCommand implements Callable<Integer> {
       description = "Members at rest; 0 leaves that part out. Default: ${DEFAULT-VALUE}.")
   private int nodes;
 
+  @Option(
+      names = "--against",
+      paramLabel = "JAR",
+      description =
+          "Compare with the raft-core jar of another build. Each runs in its own JVM, in interleaved"
+              + " rounds, and is timed by its thread's CPU time. Members at rest are left out.")
+  private Path otherBuild;
+
   @Option(names = "--json", description = "A JSON object a line on stdout, and nothing else there.")
   private boolean json;
 
   @Spec private CommandSpec spec;
 
   @Override
-  public Integer call() {
+  public Integer call() throws IOException {
     require(entries >= CoreMode.BATCH, "--entries must be at least " + CoreMode.BATCH);
     require(rounds >= 1, "--rounds must be at least 1");
     require(nodes >= 0, "--nodes must be at least 0");
@@ -68,6 +82,13 @@ final class CoreCommand implements Callable<Integer> {
       require(bytes >= 0 && bytes <= 1 << 20, "--payload-bytes must each be 0 to 1048576");
     }
     PrintWriter out = spec.commandLine().getOut();
+    if (otherBuild != null) {
+      require(
+          Files.exists(otherBuild),
+          "--against must name a jar, but " + otherBuild + " does not exist");
+      compare().print(out, json);
+      return 0;
+    }
     if (!json) {
       out.printf(
           "%-10s %7s %10s %9s %12s %10s%n",
@@ -82,6 +103,34 @@ final class CoreCommand implements Callable<Integer> {
       print(out, IdleNodes.measure(nodes, rounds));
     }
     return 0;
+  }
+
+  private Comparison compare() throws IOException {
+    Comparison comparison = new Comparison("core", List.of("this build", "other build"), 1);
+    String own = System.getProperty("java.class.path");
+    try (Scratch logs = Scratch.in(null);
+        MemberJvm first = start(1, own, logs);
+        MemberJvm second = start(2, otherBuild + File.pathSeparator + own, logs)) {
+      for (int bytes : payloadBytes) {
+        for (CoreMode mode : CoreMode.values()) {
+          String figure = "entries/cpu s, " + mode.label() + ", " + bytes + " B";
+          for (int round = 0; round <= rounds; round++) {
+            for (int target : comparison.order(round)) {
+              long nanos = (target == 0 ? first : second).ask(mode.name(), entries, bytes);
+              if (round > 0) {
+                comparison.add(figure, target, 1e9 * entries / nanos);
+              }
+            }
+          }
+        }
+      }
+    }
+    return comparison;
+  }
+
+  private static MemberJvm start(int id, String classPath, Scratch logs) throws IOException {
+    String main = CoreMember.class.getName();
+    return new MemberJvm(main, classPath, id, logs.path(), List.of(), List.of());
   }
 
   private CoreMode.Round measure(CoreMode mode, int bytes) {

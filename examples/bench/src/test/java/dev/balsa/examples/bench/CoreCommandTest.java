@@ -3,11 +3,15 @@ package dev.balsa.examples.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.RawNode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What {@code bench core} prints, from runs too small to say anything about speed. */
@@ -81,8 +85,21 @@ class CoreCommandTest {
   }
 
   @Test
+  @Tag("slow")
+  void anotherBuildIsComparedInEachMode() throws URISyntaxException {
+    Path same = Path.of(RawNode.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    assertThat(
+            run("core", "--entries=640", "--rounds=1", "--payload-bytes=16", "--against=" + same))
+        .as(err::toString)
+        .isZero();
+    assertThat(out.toString().lines().filter(line -> line.endsWith("this build / other build")))
+        .hasSize(3);
+  }
+
+  @Test
   void impossibleNumbersAreRefused() {
-    for (String option : new String[] {"--entries=63", "--rounds=0", "--nodes=-1"}) {
+    for (String option :
+        new String[] {"--entries=63", "--rounds=0", "--nodes=-1", "--against=missing.jar"}) {
       assertThat(run("core", option)).as(option).isEqualTo(2);
       assertThat(err.toString()).contains(option.substring(0, option.indexOf('=')));
     }
