@@ -43,7 +43,8 @@ final class Admission {
    * Whether this message is to be acted on. May have made this member a follower of a newer term.
    */
   boolean admits(Message message) {
-    return isFromPeer(message) && isSound(message) && admitsTerm(message);
+    long term = message.term();
+    return isFromPeer(message) && isSound(message, term) && admitsTerm(message, term);
   }
 
   private boolean isFromPeer(Message message) {
@@ -72,8 +73,7 @@ final class Admission {
     return true;
   }
 
-  private boolean isSound(Message message) {
-    long term = message.term();
+  private boolean isSound(Message message, long term) {
     if (term < 0) {
       raft.out().violation(message.from(), Kind.MALFORMED, "term " + term);
       return false;
@@ -138,8 +138,7 @@ final class Admission {
     }
   }
 
-  private boolean admitsTerm(Message message) {
-    long term = message.term();
+  private boolean admitsTerm(Message message, long term) {
     if (term > raft.term()) {
       return admitsNewer(message);
     }

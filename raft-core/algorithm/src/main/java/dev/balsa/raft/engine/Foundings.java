@@ -199,7 +199,7 @@ public final class Foundings {
   }
 
   private boolean isSuperseded() {
-    return isFounded() && reported.supersedes(own());
+    return !reported.isNone() && isFounded() && reported.supersedes(own());
   }
 
   /** What messages name. A superseded log counts as empty, so its new leader sends a snapshot. */
@@ -316,10 +316,13 @@ public final class Foundings {
 
   /** Whether this message has been dealt with, and must not reach the rest of the core. */
   boolean intercepts(Message message) {
+    Route route = message.route();
+    if (sharesFounding(route) && !(message instanceof RequestVote)) {
+      return false;
+    }
     if (interceptsForRecovery(message)) {
       return true;
     }
-    Route route = message.route();
     if (isForeign(route) && route.isFounded()) {
       String detail = "founding " + route.founding() + ", not " + own();
       raft.out().violation(message.from(), PeerViolation.Kind.OTHER_FOUNDING, detail);
@@ -347,6 +350,11 @@ public final class Foundings {
       }
     }
     return message instanceof RequestVote request && interceptsCandidate(request);
+  }
+
+  /** The usual case: the sender names this log's founding, which no recovery has ended. */
+  private boolean sharesFounding(Route route) {
+    return route.founding().equals(own()) && !isSuperseded() && !isRefounding();
   }
 
   /** Entries from another founding's on are not this log's, whatever their term and index. */
@@ -395,8 +403,9 @@ public final class Foundings {
    * conflict.
    */
   void onAdmitted(Message message) {
-    boolean isLeader = raft.leader() == 0 || raft.leader() == message.from();
-    if (isOther(message.route().founding()) && isFromLeader(message) && isLeader) {
+    if (isFromLeader(message)
+        && isOther(message.route().founding())
+        && (raft.leader() == 0 || raft.leader() == message.from())) {
       maybeGiveUpOwn();
     }
   }

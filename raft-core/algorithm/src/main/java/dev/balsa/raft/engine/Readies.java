@@ -131,6 +131,10 @@ public final class Readies {
   /** Whether the commit index must be stored now, because no later write may come to carry it. */
   private boolean owesCommit() {
     long stored = Math.max(handedOut.commit(), raft.log().snapshot().index());
+    if (raft.membership().id().index() <= stored) {
+      // Only the commit of a configuration can be that urgent.
+      return false;
+    }
     long storable = raft.log().applyLimit();
     return storable > stored
         && (isRemovedBetween(stored, storable)

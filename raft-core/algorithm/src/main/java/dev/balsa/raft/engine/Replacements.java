@@ -157,12 +157,12 @@ public final class Replacements {
    * delayed message for a predecessor is of no later term, and names an earlier entry.
    */
   private boolean namesSuccessor(Message message) {
-    MemberId to = message.route().to();
+    if (!isEnabled || message.route().to().matches(raft.self())) {
+      return false;
+    }
     EntryId reached =
         message instanceof Heartbeat beat ? beat.commit() : ((AppendEntries) message).prev();
-    return isEnabled
-        && to.id() == raft.self().id()
-        && !to.matches(raft.self())
+    return message.to() == raft.self().id()
         && isBound()
         && message.term() >= raft.term()
         && (message.term() > raft.term() || reached.index() >= raft.membership().id().index());

@@ -153,11 +153,11 @@ final class Replicator {
 
   /** Whether this directory left the configuration, and its id has come back without one. */
   boolean hasLeft(MemberId member) {
+    if (member.incarnation() == 0 || departed.incarnationOf(member.id()) != member.incarnation()) {
+      return false;
+    }
     Member now = raft.membership().member(member.id());
-    return now != null
-        && now.memberId().incarnation() == 0
-        && member.incarnation() != 0
-        && departed.incarnationOf(member.id()) == member.incarnation();
+    return now != null && now.memberId().incarnation() == 0;
   }
 
   long formerIncarnation(long id) {
@@ -305,7 +305,7 @@ final class Replicator {
 
   private void flush(Progress peer) {
     RaftLog log = raft.log();
-    while (!peer.isPaused()) {
+    while (!isSentAll(peer) && !peer.isPaused()) {
       long last = lastToSend(peer);
       if (log.termOf(peer.next() - 1) == RaftLog.UNKNOWN_TERM) {
         offerSnapshot(peer);
@@ -324,6 +324,11 @@ final class Replicator {
       }
     }
     maybeSendCommit(peer);
+  }
+
+  /** Whether the whole log is in flight to the peer, or acknowledged by it. */
+  private boolean isSentAll(Progress peer) {
+    return peer.state() == ProgressState.REPLICATE && peer.next() > raft.log().lastIndex();
   }
 
   /** The last entry that the peer is sent now; below its next one if none. */

@@ -7,6 +7,7 @@ import static dev.balsa.raft.scenarios.Founders.UNBOUND;
 import static dev.balsa.raft.scenarios.Founders.configuration;
 import static dev.balsa.raft.scenarios.Founders.drawing;
 import static dev.balsa.raft.scenarios.Founders.empty;
+import static dev.balsa.raft.scenarios.Founders.founded;
 import static dev.balsa.raft.scenarios.Founders.founder;
 import static dev.balsa.raft.scenarios.Founders.foundingOf;
 import static dev.balsa.raft.scenarios.Founders.pending;
@@ -66,6 +67,15 @@ class FoundingTest {
     assertThat(commit(leader).tick(1).sent())
         .isNotEmpty()
         .allMatch(each -> each.route().isFounded());
+  }
+
+  @Test
+  void aFoundedMemberVotesForACandidateOfItsFounding() {
+    TestNode node = founded();
+    node.receive(node.peer(2).withFounding(OURS, true).asksForVoteByTransfer(2, id(1, 2)));
+    assertThat(node.takeSent(RequestVoteResponse.class))
+        .singleElement()
+        .matches(RequestVoteResponse::granted);
   }
 
   @Test
