@@ -638,6 +638,17 @@ public final class RawNode {
     return raft.foundings().successor();
   }
 
+  /**
+   * Declares that this log's committed founding has ended, for a host that has learned so outside
+   * the group's messages. This member then neither votes nor leads, and follows only a leader of a
+   * founding that supersedes its own. Until one is heard, {@link #successorFounding} is a
+   * placeholder, and {@code false} takes the declaration back. Nothing is stored.
+   */
+  public void setSuperseded(boolean isSuperseded) {
+    raft.wake();
+    raft.foundings().setSuperseded(isSuperseded);
+  }
+
   /** Whether {@link #ready} has something to say. */
   public boolean hasReady() {
     return readies.hasReady();

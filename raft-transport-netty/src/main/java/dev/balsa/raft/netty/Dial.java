@@ -203,7 +203,7 @@ final class Dial extends ByteToMessageDecoder {
       return;
     }
     try {
-      byte[] frame = Handshakes.firstFrame(in);
+      byte[] frame = Handshakes.firstFrame(in, Handshakes.MAX_ANSWER_BYTES);
       if (frame != null) {
         answered(ctx, Wire.HelloReply.parseFrom(frame));
       }

@@ -310,7 +310,8 @@ final class PeerLink {
                   reply.getSeenBootEpoch(),
                   reply.getSeenBootMark(),
                   reply.getReplaceable(),
-                  reply.getRecovered()));
+                  reply.getRecovered(),
+                  reply.getFoundingsList()));
     }
   }
 

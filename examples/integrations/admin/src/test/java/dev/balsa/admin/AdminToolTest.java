@@ -168,9 +168,12 @@ class AdminToolTest {
 
     var joiner = cluster.join();
     fails(1, "add 4 " + joiner.peerAddress + "\nnote", "line break");
+    run(0, "add 4 " + FreePorts.address());
+    run(0, "add 4 " + joiner.peerAddress + " --client-address " + FreePorts.address());
     run(0, "add 4 " + joiner.peerAddress + " --client-address " + joiner.address);
     assertThat(column("groups", "learners")).containsExactly("[4]");
     run(0, "promote 4");
+    fails(1, "add 4 " + FreePorts.address(), "already");
     fails(1, "raise-level", "not confirmed");
     fails(1, "raise-version 2", "not confirmed");
     assertThat(column("raise-level --yes", "level"))

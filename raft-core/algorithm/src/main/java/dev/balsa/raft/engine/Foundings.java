@@ -43,6 +43,9 @@ public final class Foundings {
   /** The founding that a peer last reported as committed, while this log lacked it. */
   private Founding reported = Founding.NONE;
 
+  /** Whether {@link #reported} only stands for a successor that no message has named. */
+  private boolean isUnnamed;
+
   Foundings(Raft raft) {
     this.raft = raft;
   }
@@ -52,6 +55,7 @@ public final class Foundings {
     copy.drawn = drawn;
     copy.firstElection = firstElection;
     copy.reported = reported;
+    copy.isUnnamed = isUnnamed;
     return copy;
   }
 
@@ -59,6 +63,7 @@ public final class Foundings {
     sink.put(drawn);
     sink.put(firstElection);
     sink.put(reported);
+    sink.put(isUnnamed);
   }
 
   /** See {@link dev.balsa.raft.RawNode#setFoundingId}. */
@@ -161,6 +166,7 @@ public final class Foundings {
               .formatted(raft.term(), term, next));
     }
     reported = Founding.NONE;
+    isUnnamed = false;
     raft.elections().becomeFollower(term, 0);
     raft.changes().append(Entry.of(id, EntryType.CONFIGURATION, MembershipCodec.encode(next)));
   }
@@ -198,6 +204,18 @@ public final class Foundings {
     return isSuperseded() ? reported : Founding.NONE;
   }
 
+  /** See {@link dev.balsa.raft.RawNode#setSuperseded}. */
+  public void setSuperseded(boolean isSuperseded) {
+    if (isSuperseded && isFounded() && !isSuperseded()) {
+      reported = own().successor(0, 0);
+      isUnnamed = true;
+      raft.elections().becomeFollower(raft.term(), 0);
+    } else if (!isSuperseded && isUnnamed) {
+      reported = Founding.NONE;
+      isUnnamed = false;
+    }
+  }
+
   private boolean isSuperseded() {
     return !reported.isNone() && isFounded() && reported.supersedes(own());
   }
@@ -214,8 +232,11 @@ public final class Foundings {
     if (route.isFounded()
         && isFounded()
         && theirs.supersedes(own())
-        && Founding.generationOf(theirs.index()) > Founding.generationOf(successor().index())) {
+        && (isUnnamed
+            || Founding.generationOf(theirs.index())
+                > Founding.generationOf(successor().index()))) {
       reported = theirs;
+      isUnnamed = false;
       raft.elections().becomeFollower(raft.term(), 0);
       return true;
     }

@@ -96,6 +96,30 @@ class RefoundingTest {
   }
 
   @Test
+  void aMemberDeclaredSupersededFollowsOnlyASuccessor() {
+    TestNode node = founded();
+    node.raw().setSuperseded(true);
+    node.raw().setSuperseded(true);
+    node.campaign().receive(OLD.asksForVote(5, id(4, 9)));
+    assertThat(node.sent()).isEmpty();
+    assertThat(node.raw().successorFounding().supersedes(OURS)).isTrue();
+    node.raw().setSuperseded(false);
+    assertThat(node.raw().successorFounding()).isEqualTo(Founding.NONE);
+
+    node.raw().setSuperseded(true);
+    node.receive(NEW.beats(10, EntryId.ZERO));
+    node.raw().setSuperseded(false);
+    assertThat(node.raw().successorFounding()).isEqualTo(NEXT);
+  }
+
+  @Test
+  void aLogWithoutACommittedFoundingCannotBeDeclaredSuperseded() {
+    TestNode node = Founders.founder().start();
+    node.raw().setSuperseded(true);
+    assertThat(node.raw().successorFounding()).isEqualTo(Founding.NONE);
+  }
+
+  @Test
   void aSupersededMemberOnlyFetchesTheNewState() {
     TestNode node = founded();
     assertThat(node.raw().successorFounding()).isEqualTo(Founding.NONE);

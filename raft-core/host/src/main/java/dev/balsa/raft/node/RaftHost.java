@@ -21,6 +21,7 @@ import dev.balsa.raft.trace.TraceSink;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -333,6 +334,28 @@ public final class RaftHost implements AutoCloseable {
    */
   public CompletableFuture<Void> restoreGroup(long id, Backup backup, Founding founding) {
     return host.restore(id, backup, founding);
+  }
+
+  /**
+   * The call by which {@code Shards} passes on what its catalog records of a shard; programs do not
+   * need it. The host shows that to peers that cannot follow the catalog, which then stop their
+   * superseded replicas. Does not block; for any thread.
+   *
+   * @param founding {@link Founding#NONE} if the catalog records none
+   */
+  public void recordFounding(long shard, Founding founding, boolean isDeleted) {
+    host.peers().successors().record(shard, founding, isDeleted);
+  }
+
+  /**
+   * Asks these hosts about their replicas of a group, which need not run here. Returns one line for
+   * each host whose replica is missing, halted, failed, odd, under repair, out of disk space or far
+   * behind in applying, or that does not answer within a request timeout. Hosts that are not
+   * {@linkplain #isReachable reachable}, or do not support feature level 3, are left out. For any
+   * thread.
+   */
+  public CompletableFuture<Map<Long, String>> unhealthyReplicas(long group, Set<Long> hosts) {
+    return host.recovery().unhealthy(group, hosts);
   }
 
   /** Whether this is the host itself, or a peer to which its transport could send a message now. */

@@ -123,7 +123,10 @@ public final class DirectoryState {
     return with(next -> next.wasRefused = true);
   }
 
-  /** The groups whose replica here comes from a second, accidental founding, and must not serve. */
+  /**
+   * The groups whose replica here comes from a second, accidental founding, and must not serve. A
+   * negative number is a hash that stands for a replica whose founding has been replaced.
+   */
   public SortedSet<Long> supersededGroups() {
     return Collections.unmodifiableSortedSet(fields.supersededGroups);
   }

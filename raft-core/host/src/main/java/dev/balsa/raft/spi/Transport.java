@@ -254,6 +254,7 @@ public interface Transport extends AutoCloseable {
    * @param isReplacement see {@link Listener#isReplacement}
    * @param lineage see {@link Listener#lineage}
    * @param stage how far the peer's current run has come
+   * @param foundings see {@link Listener#foundings}
    */
   record Handshake(
       long clusterId,
@@ -265,7 +266,8 @@ public interface Transport extends AutoCloseable {
       int featureLevel,
       boolean isReplacement,
       List<Long> lineage,
-      Stage stage) {
+      Stage stage,
+      List<Long> foundings) {
 
     /** How far one run of a member has come. A transport carries the value unchanged. */
     public enum Stage {
@@ -289,9 +291,36 @@ public interface Transport extends AutoCloseable {
      */
     public static final int UNKNOWN_FEATURE_LEVEL = -1;
 
-    /** Copies the lineage. */
+    /** Copies the lists. */
     public Handshake {
       lineage = List.copyOf(lineage);
+      foundings = List.copyOf(foundings);
+    }
+
+    /** A handshake that states no foundings. */
+    public Handshake(
+        long clusterId,
+        MemberId from,
+        MemberId to,
+        long bootEpoch,
+        long bootMark,
+        String address,
+        int featureLevel,
+        boolean isReplacement,
+        List<Long> lineage,
+        Stage stage) {
+      this(
+          clusterId,
+          from,
+          to,
+          bootEpoch,
+          bootMark,
+          address,
+          featureLevel,
+          isReplacement,
+          lineage,
+          stage,
+          List.of());
     }
 
     /** A handshake with an {@linkplain Stage#UNKNOWN unknown} stage. */
@@ -348,7 +377,8 @@ public interface Transport extends AutoCloseable {
           listener.featureLevel(),
           listener.isReplacement(),
           listener.lineage(to.id()),
-          listener.stage());
+          listener.stage(),
+          listener.foundings());
     }
 
     /**
@@ -400,13 +430,37 @@ public interface Transport extends AutoCloseable {
    *     return as a {@linkplain Listener#isReplacement replacement}
    * @param isRecovered for {@link HandshakeRefusal#WRONG_CLUSTER}: whether an offline recovery made
    *     the refusing member's cluster out of the peer's
+   * @param foundings at most 16,384 numbers that let a superseded peer stop, which a transport
+   *     carries unchanged; empty unless the handshake had {@linkplain Listener#foundings some}
    */
   record RefusedHandshake(
       HandshakeRefusal reason,
       long seenBootEpoch,
       long seenBootMark,
       boolean isReplaceable,
-      boolean isRecovered) {
+      boolean isRecovered,
+      List<Long> foundings) {
+
+    /** Copies the list. */
+    public RefusedHandshake {
+      foundings = List.copyOf(foundings);
+    }
+
+    /** A refusal that states no foundings. */
+    public RefusedHandshake(
+        HandshakeRefusal reason,
+        long seenBootEpoch,
+        long seenBootMark,
+        boolean isReplaceable,
+        boolean isRecovered) {
+      this(reason, seenBootEpoch, seenBootMark, isReplaceable, isRecovered, List.of());
+    }
+
+    /** The same refusal with these foundings. */
+    public RefusedHandshake withFoundings(List<Long> numbers) {
+      return new RefusedHandshake(
+          reason, seenBootEpoch, seenBootMark, isReplaceable, isRecovered, numbers);
+    }
 
     /** A refusal that reports no offline recovery. */
     public RefusedHandshake(
@@ -487,6 +541,14 @@ public interface Transport extends AutoCloseable {
      * handshake with this peer. Empty if the directory keeps none.
      */
     default List<Long> lineage(long peer) {
+      return List.of();
+    }
+
+    /**
+     * At most 48 numbers that describe the foundings of this member's groups, for a handshake. If a
+     * transport does not carry them, a superseded replica on a removed host is not stopped.
+     */
+    default List<Long> foundings() {
       return List.of();
     }
 

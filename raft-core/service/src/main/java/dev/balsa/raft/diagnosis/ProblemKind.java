@@ -11,7 +11,7 @@ public enum ProblemKind {
   TWO_FOUNDINGS(
       "%2$s: founded twice, probably by accident on %1$s",
       "Each side may acknowledge writes that the other never gets."),
-  /** A replica still leads a group that was recovered or moved elsewhere. */
+  /** A replica still runs in a group that was recovered or moved elsewhere. */
   SUPERSEDED_REPLICA(
       "%2$s: an old copy still runs on %1$s",
       "What the old copy acknowledges is not in the real group."),

@@ -193,6 +193,8 @@ final class Administration {
           cluster.requireHost(move.to());
           cluster.requireNotLost(id);
           boolean isNew = catalog.isNew(move);
+          List<Long> after =
+              isNew ? new Placement.Move(move.from(), move.to(), 0).applyTo(replicas) : replicas;
           whenReachable(
               task,
               id,
@@ -201,17 +203,21 @@ final class Administration {
                   !isNew
                       || (cluster.hasQuorum(id, replicas) && cluster.host().isReachable(move.to())),
               () ->
-                  propose(
-                      task,
-                      move,
-                      operation ->
-                          task.await(
-                              id,
-                              () -> hasJoined(move, operation),
-                              () ->
-                                  awaitMove(
-                                      task, id, operation, () -> endMove(task, move, operation)))));
+                  ReplicaHealth.whenRemovable(
+                      cluster, task, id, replicas, after, health -> beginMove(task, move)));
         });
+  }
+
+  private void beginMove(Dispatcher.Task<ShardInfo> task, Change.Move move) {
+    long id = move.shard();
+    propose(
+        task,
+        move,
+        operation ->
+            task.await(
+                id,
+                () -> hasJoined(move, operation),
+                () -> awaitMove(task, id, operation, () -> endMove(task, move, operation))));
   }
 
   /**
@@ -424,20 +430,32 @@ final class Administration {
                       .formatted(host, others, cluster.unreachable(others)));
             }
           }
-          propose(
+          List<Long> voters = cluster.voters();
+          List<Long> rest = voters.stream().filter(id -> id != host).toList();
+          ReplicaHealth.whenRemovable(
+              cluster,
               task,
-              new Change.RemoveHost(host),
-              operation ->
-                  task.await(
-                      Dispatcher.NO_SHARD,
-                      () -> {
-                        Status status = cluster.node().status();
-                        // A host may never see its own removal commit.
-                        return !status.membership().contains(host)
-                            && (host == cluster.self() || Cluster.isCommitted(status));
-                      },
-                      () -> task.result.complete(null)));
+              Shards.CATALOG_GROUP,
+              voters,
+              rest,
+              health -> beginRemoval(task, host));
         });
+  }
+
+  private void beginRemoval(Dispatcher.Task<@Nullable Void> task, long host) {
+    propose(
+        task,
+        new Change.RemoveHost(host),
+        operation ->
+            task.await(
+                Dispatcher.NO_SHARD,
+                () -> {
+                  Status status = cluster.node().status();
+                  // A host may never see its own removal commit.
+                  return !status.membership().contains(host)
+                      && (host == cluster.self() || Cluster.isCommitted(status));
+                },
+                () -> task.result.complete(null)));
   }
 
   CompletableFuture<@Nullable Void> addHost(long id, String address) {
@@ -452,6 +470,10 @@ final class Administration {
                   Member known = members.member(id);
                   if (known != null
                       && !Members.addressOf(known).equalsIgnoreCase(added.context())) {
+                    // It has never answered at that address, so no live host is cut off.
+                    if (known.memberId().incarnation() == 0 && !members.isVoter(id)) {
+                      return MembershipChange.none().updateContext(id, added.context());
+                    }
                     throw Catalog.invalid(
                         "host "
                             + id

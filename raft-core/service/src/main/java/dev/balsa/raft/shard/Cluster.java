@@ -66,6 +66,11 @@ record Cluster(
         .toList();
   }
 
+  /** The catalog's voters. */
+  List<Long> voters() {
+    return hostIds().stream().filter(members()::isVoter).toList();
+  }
+
   Member requireHost(long id) {
     catalog.requireNotRemoved(id);
     Member member = members().member(id);

@@ -119,6 +119,11 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
     } else {
       serving.remove(id);
     }
+    Founding founding = cluster.catalog().inventory(id).configuration().founding();
+    if (founding.isNone() && replica != null && serving.containsKey(id)) {
+      founding = replica.node().status().membership().founding(); // below feature level 3
+    }
+    host.recordFounding(id, founding, shard != null && shard.phase() == Phase.DELETED);
   }
 
   /** Whether what this host stores for the shard, if anything, may run as its replica. */

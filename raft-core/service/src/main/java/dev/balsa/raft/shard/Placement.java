@@ -75,9 +75,15 @@ record Placement(
         : replicas;
   }
 
-  /** The hosts that take requests. The source stops early, so that its last requests can finish. */
+  /**
+   * The hosts that take requests. The source stops early, so that its last requests can finish; but
+   * it serves again if its removal has to wait.
+   */
   List<Long> servers() {
-    return phase == Phase.REMOVING ? afterMove() : replicas;
+    if (phase != Phase.REMOVING) {
+      return replicas;
+    }
+    return problem.isEmpty() ? afterMove() : hosts();
   }
 
   List<Long> afterMove() {

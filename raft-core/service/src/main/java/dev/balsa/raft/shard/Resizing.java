@@ -8,6 +8,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.shard.ShardException.Reason;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -46,17 +47,28 @@ record Resizing(Cluster cluster, Administration calls) {
                       && cluster.hasQuorum(id, hosts)
                       && cluster.unreachable(added).isEmpty(),
               () ->
-                  calls.propose(
+                  ReplicaHealth.whenRemovable(
+                      cluster,
                       task,
-                      new Change.Resize(id, before, steps(without(before, hosts), added)),
-                      none -> awaitEnd(task, id, before, hosts)));
+                      id,
+                      before,
+                      hosts,
+                      health ->
+                          calls.propose(
+                              task,
+                              new Change.Resize(
+                                  id, before, steps(without(before, hosts), added, health)),
+                              none -> awaitEnd(task, id, before, hosts))));
         });
   }
 
-  /** Unreachable hosts leave first, so that every step has a quorum. */
-  private List<Placement.Move> steps(List<Long> removed, List<Long> added) {
-    List<Long> down = cluster.unreachable(removed);
-    List<Long> sources = Stream.concat(down.stream(), without(removed, down).stream()).toList();
+  /** Unreachable and unhealthy hosts leave first, so that every step has a quorum. */
+  private static List<Placement.Move> steps(
+      List<Long> removed, List<Long> added, ReplicaHealth health) {
+    Comparator<Long> worstFirst =
+        Comparator.<Long, Boolean>comparing(health.cluster().host()::isReachable)
+            .thenComparing(health::isHealthy);
+    List<Long> sources = removed.stream().sorted(worstFirst).toList();
     List<Placement.Move> steps = new ArrayList<>();
     for (int i = 0; i < Math.max(sources.size(), added.size()); i++) {
       steps.add(
@@ -99,12 +111,21 @@ record Resizing(Cluster cluster, Administration calls) {
               hosts,
               () -> cluster.hasQuorum(hosts) && cluster.unreachable(added).isEmpty(),
               () ->
-                  calls.propose(
+                  ReplicaHealth.whenRemovable(
+                      cluster,
                       task,
-                      new Change.PinVoters(),
-                      none ->
-                          calls.changeMembers(
-                              task, cluster.timeout(), members -> toVoters(members, hosts))));
+                      Shards.CATALOG_GROUP,
+                      cluster.voters(),
+                      hosts,
+                      health ->
+                          calls.propose(
+                              task,
+                              new Change.PinVoters(),
+                              none ->
+                                  calls.changeMembers(
+                                      task,
+                                      cluster.timeout(),
+                                      members -> toVoters(members, hosts)))));
         });
   }
 

@@ -11,7 +11,9 @@ import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -131,9 +133,19 @@ final class ShardSteps {
       return isTarget ? reportPromotion() : null;
     }
     boolean hasWork = shard.isMoving() || missingHost(status.membership()).isPresent();
-    return leads && hasWork && Cluster.isCommitted(status)
-        ? whenConfirmed(status, this::nextChange)
-        : null;
+    if (!leads || !hasWork || !Cluster.isCommitted(status)) {
+      return null;
+    }
+    List<Long> destination = cluster.catalog().destination(id);
+    long leaving = shard.phase() == Phase.CANCELLING ? shard.move().to() : shard.move().from();
+    // Asked first, so that the confirmation is fresh however long the answers take.
+    CompletableFuture<ReplicaHealth> asked =
+        (shard.phase() == Phase.REMOVING || shard.phase() == Phase.CANCELLING)
+                && status.membership().isVoter(leaving)
+            ? ReplicaHealth.of(cluster, id, Set.copyOf(shard.hosts()))
+            : CompletableFuture.completedFuture(new ReplicaHealth(cluster, id, Map.of()));
+    return asked.thenCompose(
+        health -> whenConfirmed(status, now -> nextChange(now, health, destination)));
   }
 
   /** Whether it has no entries or no state, and no leader that could supply them. */
@@ -239,7 +251,8 @@ final class ShardSteps {
             });
   }
 
-  private CompletableFuture<?> nextChange(Status status) {
+  private CompletableFuture<?> nextChange(
+      Status status, ReplicaHealth health, List<Long> destination) {
     Membership members = status.membership();
     MembershipChange change = MembershipChange.none().expecting(members.id());
     if (!shard.isMoving()) {
@@ -258,6 +271,12 @@ final class ShardSteps {
       return end(status, true);
     }
     if (shard.phase() == Phase.CANCELLING) {
+      if (members.isVoter(to)
+          && health.isHealthy(to)
+          && shard.replicas().stream().noneMatch(health::isHealthy)) {
+        // The target is the only healthy replica, so the move finishes instead.
+        return from == 0 ? end(status, true) : remove(change, from);
+      }
       return members.contains(to) ? remove(change, to) : end(status, false);
     }
     if (to != 0 && !members.contains(to)) {
@@ -265,6 +284,12 @@ final class ShardSteps {
       return record(status).thenCompose(done -> node.changeMembership(change.addLearner(target)));
     }
     if (to == 0 || members.isVoter(to)) {
+      // A replica may have become unhealthy since the call was accepted.
+      String obstacle =
+          health.obstacle(List.of(from), destination.stream().filter(members::contains).toList());
+      if (!obstacle.isEmpty()) {
+        throw new IllegalStateException(obstacle + ", or cancel the move");
+      }
       return remove(change, from);
     }
     // With a dead source among the voters, a failure of the target would cost the quorum.

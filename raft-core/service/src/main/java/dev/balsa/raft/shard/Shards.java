@@ -559,7 +559,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Admits a host with a never-used id at its peer address. Start it with {@code join}, before or
-   * after this call. It gets no replicas by itself.
+   * after this call. It gets no replicas by itself. Until the host has answered, another call
+   * corrects its address.
    */
   public CompletableFuture<@Nullable Void> addHost(long host, String address) {
     return administration.addHost(host, address);

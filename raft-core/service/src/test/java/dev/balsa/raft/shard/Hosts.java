@@ -15,6 +15,8 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.spi.Transport.HandshakeRefusal;
+import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -123,6 +125,15 @@ final class Hosts {
     transports.get(id).close();
     running.remove(id);
     disks.put(id, disks.get(id).reopen());
+  }
+
+  void reportRefusal(long id, long by) {
+    transports.get(id).reportRefusal(by, RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED));
+  }
+
+  /** As a transport does that keeps a connection to each peer. */
+  void connect(long from, long to) {
+    transports.get(from).connectTo(to);
   }
 
   void restart(long id) {

@@ -93,6 +93,7 @@ public final class Handshakes {
             .setFeatureLevel(handshake.featureLevel())
             .setReplacement(handshake.isReplacement())
             .addAllLineage(handshake.lineage())
+            .addAllFoundings(handshake.foundings())
             .setStage(STAGES.indexOf(handshake.stage()))
             .build()
             .toByteArray());
@@ -165,6 +166,7 @@ public final class Handshakes {
             .setSeenBootMark(refused.seenBootMark())
             .setReplaceable(refused.isReplaceable())
             .setRecovered(refused.isRecovered())
+            .addAllFoundings(refused.foundings())
             .build()
             .toByteArray());
   }
@@ -257,7 +259,8 @@ public final class Handshakes {
         hello.getFeatureLevel(),
         hello.getReplacement(),
         hello.getLineageList(),
-        STAGES.get(stage >= 0 && stage < STAGES.size() ? stage : 0));
+        STAGES.get(stage >= 0 && stage < STAGES.size() ? stage : 0),
+        hello.getFoundingsList());
   }
 
   public static int code(HandshakeRefusal refusal) {

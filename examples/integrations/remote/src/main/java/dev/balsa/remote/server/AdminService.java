@@ -2,7 +2,9 @@
 package dev.balsa.remote.server;
 
 import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.Shards;
@@ -28,6 +30,7 @@ import dev.balsa.remote.proto.VersionRequest;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -220,13 +223,33 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             Members.of(Map.of(in.getMember(), in.getPeerAddress())).membership().members().get(0));
     if (!meansHosts(in.getGroup())) {
       Member member = Member.of(in.getMember(), address).withClientAddress(in.getClientAddress());
-      return reconfigure(in.getGroup(), MembershipChange.none().addLearner(member));
+      RaftNode<?> node = requireOwnGroup(in.getGroup());
+      return node.changeMembership(addition(member, node.status().membership()));
     }
     if (!in.getClientAddress().isEmpty()) {
       throw new IllegalArgumentException(
           "a host with shards states its own client address; leave it out");
     }
     return shards().addHost(in.getMember(), address);
+  }
+
+  /** Adds the member, or corrects the addresses with which it was added. */
+  private static MembershipChange addition(Member member, Membership members) {
+    Member known = members.member(member.id());
+    MembershipChange none = MembershipChange.none();
+    if (known == null || known.context().equals(member.context())) {
+      return none.addLearner(member);
+    } else if (known.memberId().incarnation() == 0 && !members.isVoter(member.id())) {
+      // It has never answered, so no live member is cut off.
+      return none.updateContext(member.id(), member.context()).expecting(members.id());
+    }
+    // A mistyped id would come with another peer address.
+    Optional<String> client = member.clientAddress();
+    return Members.addressOf(known).equals(Members.addressOf(member))
+            && client.isPresent()
+            && !client.equals(known.clientAddress())
+        ? none.updateClientAddress(members, member.id(), client.get())
+        : none.addLearner(member);
   }
 
   @Override
@@ -249,7 +272,35 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         () ->
             meansHosts(in.getGroup())
                 ? shards().removeHost(in.getMember())
-                : reconfigure(in.getGroup(), MembershipChange.none().remove(in.getMember())));
+                : removeMember(in.getGroup(), in.getMember()));
+  }
+
+  /** Keeps a healthy voter while another voter is no usable copy of the state. */
+  private CompletableFuture<?> removeMember(long group, long member) {
+    RaftNode<?> node = requireOwnGroup(group);
+    Status status = node.status();
+    Membership members = status.membership();
+    boolean isActive =
+        member == status.self().id()
+            || status.progress().stream().anyMatch(peer -> peer.id() == member && peer.active());
+    MembershipChange change = MembershipChange.none().remove(member);
+    if (!members.isVoter(member) || !isActive) {
+      return node.changeMembership(change);
+    }
+    return node.unhealthyMembers()
+        .thenCompose(
+            unhealthy -> {
+              unhealthy.forEach(
+                  (other, problem) -> {
+                    if (members.isVoter(other) && !unhealthy.containsKey(member)) {
+                      throw new RequestRefusedException(
+                          "INVALID",
+                          "member %s is healthy, and member %s would remain although %s; repair or remove member %s first"
+                              .formatted(member, other, problem, other));
+                    }
+                  });
+              return node.changeMembership(change);
+            });
   }
 
   @Override
@@ -363,12 +414,16 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   private CompletableFuture<?> reconfigure(long group, MembershipChange change) {
+    return requireOwnGroup(group).changeMembership(change);
+  }
+
+  private RaftNode<?> requireOwnGroup(long group) {
     // The catalog's placement would no longer match the group.
     if (groups.shards() != null && group <= Shards.CATALOG_GROUP) {
       throw new IllegalArgumentException(
           "the catalog chooses its own voters and the members of shards; use move or drain, or resize");
     }
-    return groups.node(group).changeMembership(change);
+    return groups.node(group);
   }
 
   private void change(

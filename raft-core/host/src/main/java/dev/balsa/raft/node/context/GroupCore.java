@@ -350,6 +350,10 @@ public final class GroupCore {
     return raw.isRefounding();
   }
 
+  public void setSuperseded(boolean isSuperseded) {
+    input().setSuperseded(isSuperseded);
+  }
+
   public Founding successor() {
     return raw.successorFounding();
   }

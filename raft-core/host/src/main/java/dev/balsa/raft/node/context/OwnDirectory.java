@@ -259,9 +259,16 @@ public final class OwnDirectory {
   }
 
   /** Stores whether the replica of this group comes from an accidental founding. */
-  public synchronized void setSuperseded(long group, boolean isSuperseded) {
+  public void setSuperseded(long group, boolean isSuperseded) {
+    changeSuperseded(isSuperseded ? Set.of(group) : Set.of(), Set.of(group));
+  }
+
+  /** Changes {@link DirectoryState#supersededGroups} in one write. An addition wins. */
+  public synchronized void changeSuperseded(Set<Long> added, Set<Long> removed) {
     Set<Long> groups = new TreeSet<>(state.supersededGroups());
-    if (isSuperseded ? groups.add(group) : groups.remove(group)) {
+    groups.removeAll(removed);
+    groups.addAll(added);
+    if (!groups.equals(state.supersededGroups())) {
       change(state.superseded(groups));
     }
   }

@@ -203,6 +203,9 @@ public final class GroupStart {
     if (tombstone != null) {
       raw.setForgottenLog(tombstone.last());
     }
+    if (loop.peers().successors().onStart(id, raw.status().membership().founding())) {
+      raw.setSuperseded(true);
+    }
     GroupCore core = new GroupCore(raw);
     GroupRepair.requireRepairable(context, id, core);
     if (isFirstDirectory) {

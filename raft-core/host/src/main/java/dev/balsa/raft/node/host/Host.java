@@ -51,6 +51,7 @@ public final class Host {
 
   private final List<HostLoop> loops = new ArrayList<>();
   private final LogWorker log;
+  private final PeerDirectory peers;
   private final PeerGate gate;
   private final ApplyWorker applyWorker;
   private final HostShutdown shutdown;
@@ -71,7 +72,7 @@ public final class Host {
     this.context = context;
 
     HostGauges.connect(context, groups);
-    PeerDirectory peers = new PeerDirectory(context, groups);
+    this.peers = new PeerDirectory(context, groups);
     LeaderBalancer balancer = new LeaderBalancer(context);
     this.log = new LogWorker(context);
     this.gate = new PeerGate(context, peers, groups);
@@ -148,6 +149,10 @@ public final class Host {
 
   public RecoveryService recovery() {
     return recovery;
+  }
+
+  public PeerDirectory peers() {
+    return peers;
   }
 
   public HostShutdown shutdown() {

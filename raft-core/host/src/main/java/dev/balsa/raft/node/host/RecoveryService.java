@@ -35,6 +35,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -96,8 +97,7 @@ public final class RecoveryService {
   /** See {@code RaftHost.planRecovery}. */
   public CompletableFuture<RecoveryPlan> plan(long group, long source) {
     CompletableFuture<RecoveryPlan> result = new HostFuture<>(context.threads::isNeededToStop);
-    new Survey(group, allHosts(group), REPORT, result, found -> result.complete(found.plan(source)))
-        .poll();
+    surveyAll(group, result, found -> result.complete(found.plan(source)));
     return result;
   }
 
@@ -120,8 +120,31 @@ public final class RecoveryService {
                   .encode(),
               result);
         };
-    new Survey(plan.group(), allHosts(plan.group()), REPORT, result, begin).poll();
+    surveyAll(plan.group(), result, begin);
     return result;
+  }
+
+  /** See {@code RaftHost.unhealthyReplicas}. */
+  public CompletableFuture<Map<Long, String>> unhealthy(long group, Set<Long> hosts) {
+    CompletableFuture<Map<Long, String>> result = new HostFuture<>(context.threads::isNeededToStop);
+    Set<Long> asked = new TreeSet<>(hosts);
+    asked.removeIf(host -> host != self.id() && !canAnswer(host));
+    Consumer<RecoveryPlanner> collect =
+        found -> {
+          Map<Long, String> problems = new TreeMap<>();
+          found.unreachable().forEach(host -> problems.put(host, "it does not answer"));
+          found.reports().forEach((host, report) -> problems.put(host, report.healthProblem()));
+          problems.values().removeIf(String::isEmpty);
+          result.complete(problems);
+        };
+    new Survey(group, asked, REPORT, result, collect).poll();
+    return result;
+  }
+
+  private boolean canAnswer(long host) {
+    return context.transport.carriesMemberQueries()
+        && context.transport.isReachable(host)
+        && peers.supportsLevel(host, FEATURE_LEVEL);
   }
 
   private static boolean hasBegun(RecoveryPlan plan, ReplicaReport source) {
@@ -152,15 +175,20 @@ public final class RecoveryService {
     survey.poll();
   }
 
-  private Set<Long> allHosts(long group) {
-    Set<Long> hosts = new TreeSet<>(peers.addresses().keySet());
+  /** Asks every host that this one has heard from or of. */
+  private void surveyAll(long group, CompletableFuture<?> result, Consumer<RecoveryPlanner> next) {
+    Set<Long> hosts = new ConcurrentSkipListSet<>(peers.addresses().keySet());
+    // This host may have missed their addition, and they may hold a quorum or a further log.
+    hosts.addAll(peers.reports().ids());
     hosts.add(self.id());
     // Just after a start there are no addresses yet, and the plan must still warn of these hosts.
     GroupLoop<?> own = groups.find(group);
     if (own != null) {
       own.status().membership().members().forEach(member -> hosts.add(member.id()));
     }
-    return hosts;
+    Survey survey = new Survey(group, hosts, REPORT, result, next);
+    survey.asksNamedHosts = true;
+    survey.poll();
   }
 
   /** One question, repeated each tick to the hosts that have not answered. */
@@ -174,6 +202,9 @@ public final class RecoveryService {
     private final CompletableFuture<?> result;
     private final Consumer<RecoveryPlanner> next;
     private boolean mayHaveEffect;
+
+    /** Whether the members that a running replica names are asked too. */
+    private boolean asksNamedHosts;
 
     Survey(
         long group,
@@ -191,6 +222,11 @@ public final class RecoveryService {
     void poll() {
       open.remove(id);
       Map<Long, ReplicaReport> answered = new TreeMap<>(reports);
+      for (ReplicaReport report : answered.values()) {
+        if (asksNamedHosts && report.runs()) {
+          report.members().members().forEach(member -> hosts.add(member.id()));
+        }
+      }
       List<Long> silent = hosts.stream().filter(host -> !answered.containsKey(host)).toList();
       Duration patience =
           silent.stream().anyMatch(host -> host == self.id() || context.transport.isReachable(host))
@@ -221,6 +257,7 @@ public final class RecoveryService {
       if (host == self.id()) {
         answer(group, question, report -> reports.put(host, report));
       } else if (peers.supportsLevel(host, FEATURE_LEVEL)) {
+        peers.onStranger(host); // dials a host that has connected, and is in no configuration here
         send(group, new MemberId(host, 0), id, false, question);
       }
     }

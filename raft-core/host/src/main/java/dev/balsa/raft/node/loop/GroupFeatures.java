@@ -154,7 +154,7 @@ public final class GroupFeatures<R> {
             sleep::onActivity, clients::releaseProposals, loop::deliver, firstRaise);
     this.stateReplacement =
         new StateReplacement(context, loop, core, queries, snapshots, repair.state());
-    this.recovery = new GroupRecovery(context, loop, core, snapshots, odd, sleep::onActivity);
+    this.recovery = new GroupRecovery(context, loop, core, snapshots, odd, lag, sleep::onActivity);
     this.captures = new GroupCaptures(context, loop, core, snapshots, control);
     RequestInbox requests = loop.requests();
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.AppendEntries;
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RecoveredLog;
@@ -140,6 +141,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   public GroupFeatures<R> features() {
     return features;
+  }
+
+  @Override
+  public void setSuperseded(Founding founding, boolean isSuperseded) {
+    post(() -> features.recovery.setSuperseded(founding, isSuperseded));
   }
 
   @Override

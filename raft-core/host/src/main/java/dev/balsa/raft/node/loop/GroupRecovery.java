@@ -12,6 +12,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Withdrawals;
+import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
@@ -42,6 +43,7 @@ public final class GroupRecovery implements GroupPart {
   private final GroupCore core;
   private final GroupSnapshots snapshots;
   private final OddReplicas odd;
+  private final ApplyLag lag;
   private final Runnable wake;
 
   /** The successor for which the state is, or is being, set aside. */
@@ -57,12 +59,14 @@ public final class GroupRecovery implements GroupPart {
       GroupCore core,
       GroupSnapshots snapshots,
       OddReplicas odd,
+      ApplyLag lag,
       Runnable wake) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.snapshots = snapshots;
     this.odd = odd;
+    this.lag = lag;
     this.wake = wake;
   }
 
@@ -98,6 +102,11 @@ public final class GroupRecovery implements GroupPart {
   /** Whether a state check has named it as odd. */
   public boolean isOdd() {
     return odd.isSelfOdd();
+  }
+
+  /** Whether its disk is full or stalled, or its state machine is far behind. */
+  public boolean isImpaired() {
+    return status().storageFull() || status().diskStalled() || lag.isBehind() || !hasState();
   }
 
   /** Whether it has stopped at an entry that it cannot apply. */
@@ -138,10 +147,18 @@ public final class GroupRecovery implements GroupPart {
     }
   }
 
+  /** Fences this replica or lifts the fence, unless it has another founding by now. */
+  void setSuperseded(Founding founding, boolean isSuperseded) {
+    if (status().membership().founding().equals(founding)) {
+      wake.run();
+      core.setSuperseded(isSuperseded);
+    }
+  }
+
   /** The core has received a message of this founding. Returns whether a recovery explains it. */
   boolean onOtherFounding(Founding theirs) {
     Founding successor = successor();
-    if (!successor.isNone() && !successor.equals(keptFor)) {
+    if (!successor.isNone() && successor.equals(theirs) && !successor.equals(keptFor)) {
       LOG.warn(
           "member {}: group {} was recovered from another replica; this one, whose log ends at {}, no longer votes. Its state is set aside if the group sends a new one",
           context.identity.member(),

@@ -108,6 +108,15 @@ public final class FoundingConflicts {
     conflicts.remove(group);
   }
 
+  /** Logs and shows a conflict. One that is not final ends unless it is reported again. */
+  void report(long group, String description, boolean isFinal) {
+    if (isFinal || of(group).isEmpty()) {
+      LOG.error("member {}: group {}: {}", context.identity.member(), group, description);
+    }
+    Conflict seen = new Conflict(description, context.clock.nanoTime(), isFinal);
+    conflicts.merge(group, seen, (known, now) -> known.isFinal ? known : now);
+  }
+
   /** A member of another, committed founding has sent a message on this route. */
   public void onMessage(PeerGroup group, Route route) {
     Founding own = group.membership().founding();
@@ -121,11 +130,7 @@ public final class FoundingConflicts {
             + ". They refuse each other. "
             + COMPARE
             + REPLACE;
-    if (of(group.id()).isEmpty()) {
-      LOG.error("member {}: group {}: {}", context.identity.member(), group.id(), description);
-    }
-    Conflict seen = new Conflict(description, context.clock.nanoTime(), false);
-    conflicts.merge(group.id(), seen, (known, now) -> known.isFinal ? known : now);
+    report(group.id(), description, false);
     if (!route.to().matches(context.identity.member())
         && !isBoundByAnyGroup.test(route.from().id())
         && isAccident(group, route.from().id())) {

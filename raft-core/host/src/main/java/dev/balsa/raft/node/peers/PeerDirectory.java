@@ -117,6 +117,7 @@ public final class PeerDirectory {
   private final PeerReports reports = new PeerReports();
   private final OwnRun ownRun;
   private final FoundingConflicts conflicts;
+  private final Successors successors;
   private final Strangers strangers;
   private final long electionNanos;
 
@@ -148,6 +149,7 @@ public final class PeerDirectory {
     this.running = running;
     this.ownRun = new OwnRun(context, reports);
     this.conflicts = new FoundingConflicts(context, id -> bindingOf(id) != null);
+    this.successors = new Successors(context, this, running);
     this.context = context;
     this.retryAtNanos = context.clock.nanoTime();
     this.electionNanos = context.options.electionTicks() * context.options.tick().toNanos();
@@ -167,6 +169,11 @@ public final class PeerDirectory {
   /** For any thread. */
   public FoundingConflicts conflicts() {
     return conflicts;
+  }
+
+  /** For any thread. */
+  public Successors successors() {
+    return successors;
   }
 
   /** Whether this peer is known to support that feature level. For any thread. */
@@ -304,12 +311,13 @@ public final class PeerDirectory {
   }
 
   /** A stranger has sent something, and is to be answered. */
-  synchronized void onStranger(long id) {
+  public synchronized void onStranger(long id) {
     strangers.onHeard(id, context.clock.nanoTime());
   }
 
   /** Called with each tick. */
   public void onTick(long now) {
+    successors.onTick(now);
     if (!strangers.isEmpty()) {
       forgetSilentStrangers(now);
     }

@@ -144,6 +144,10 @@ public final class PeerGate implements Transport.Listener {
       comparisons.accept(group, query);
       return;
     }
+    if (message instanceof MemberQuery query && query.topic() == Successors.TOPIC) {
+      peers.successors().onMessage(query);
+      return;
+    }
     if (message instanceof MemberQuery notice
         && notice.topic() == RESUMED_TOPIC
         && notice.payload().length == Long.BYTES) {
@@ -176,6 +180,10 @@ public final class PeerGate implements Transport.Listener {
     boolean isTrusted = context.directory.isTrusted();
     if (at == null || !(isTrusted || isForwarding(message))) {
       return;
+    }
+    if (message.route().isFounded()
+        && !message.route().founding().equals(at.membership().founding())) {
+      peers.successors().onRoute(group, message.route());
     }
     if (isTrusted) {
       maybeAnswerStranger(message);
@@ -293,6 +301,22 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public RefusedHandshake onHandshake(Transport.Handshake handshake) {
+    RefusedHandshake refused = checkHandshake(handshake);
+    List<Long> theirs = handshake.foundings();
+    // An earlier release states no foundings, and could not read a long refusal.
+    if (theirs.isEmpty() || handshake.clusterId() != context.identity.clusterId()) {
+      return refused;
+    }
+    peers.successors().onNotes(handshake.from().id(), theirs, refused != null);
+    return refused == null ? null : refused.withFoundings(peers.successors().refusal(theirs));
+  }
+
+  @Override
+  public List<Long> foundings() {
+    return peers.successors().greeting();
+  }
+
+  private RefusedHandshake checkHandshake(Transport.Handshake handshake) {
     MemberId self = context.identity.member();
     MemberId from = handshake.from();
     if (handshake.clusterId() != context.identity.clusterId()) {
@@ -351,6 +375,7 @@ public final class PeerGate implements Transport.Listener {
             () -> {
               peers.onConnected(from.id(), handshake.address());
               peers.ownRun().onAccepted(from.id());
+              peers.successors().onAccepted(from.id());
             }));
     return null;
   }
@@ -434,6 +459,9 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public RefusedHandshake refusalOfCluster(long clusterId) {
+    if (formerClusterIds.contains(clusterId)) {
+      peers.successors().onFormerCluster();
+    }
     return new RefusedHandshake(
         HandshakeRefusal.WRONG_CLUSTER, 0, 0, false, formerClusterIds.contains(clusterId));
   }
@@ -455,6 +483,11 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public void onRefused(long peer, RefusedHandshake refused) {
+    // The refusal alone proves nothing: the peer may be the outdated side.
+    peers.successors().onNotes(peer, refused.foundings(), true);
+    if (refused.isRecovered()) {
+      peers.successors().onRecoveredOffline(peer);
+    }
     Runnable decision = () -> ownRefusals.onRefused(peer, refused);
     if (ownRefusals.mayBeFinding(refused.reason())) {
       context.directory.suspendFor(decision);

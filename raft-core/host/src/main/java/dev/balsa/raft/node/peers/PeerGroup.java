@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.message.Message;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -52,6 +53,9 @@ public interface PeerGroup extends GroupHandle {
 
   /** Has the group look for entries that the log engine has marked as corrupt. */
   default void checkEntries() {}
+
+  /** Fences the replica of this founding, or lifts the fence; see {@link Fences}. */
+  default void setSuperseded(Founding founding, boolean isSuperseded) {}
 
   /** Queues a peer's message for the group; returns false if too many wait already. */
   boolean offer(Message message);

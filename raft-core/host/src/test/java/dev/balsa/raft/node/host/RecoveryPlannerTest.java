@@ -38,7 +38,8 @@ class RecoveryPlannerTest {
     MemberId host = new MemberId(id, 100 * id);
     reports.put(
         id,
-        new ReplicaReport(host, JOINT, new EntryId(1, 9), 1, 9, 9, leader, true, true, false, ""));
+        new ReplicaReport(
+            host, JOINT, new EntryId(1, 9), 1, 9, 9, leader, true, true, false, false, ""));
   }
 
   private RecoveryPlan planWithoutCheckQuorum() {

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static dev.balsa.raft.shard.Hosts.SHARD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.RefusedException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** Hosts that return with a replica whose group has gone on without them. */
+class SupersededReplicasTest {
+  private static final long CATALOG = Shards.CATALOG_GROUP;
+  private final Hosts hosts = new Hosts().begin();
+
+  private void crash(long... ids) {
+    LongStream.of(ids).forEach(hosts::crash);
+    hosts.run(4_000);
+  }
+
+  private void start(long... ids) {
+    LongStream.of(ids).forEach(hosts::start);
+    hosts.run(6_000);
+  }
+
+  private void recover(long group) {
+    hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(group, 0))));
+    hosts.run(4_000);
+  }
+
+  private void remove(long... ids) {
+    for (long id : ids) {
+      hosts.await(hosts.on(1).drain(id));
+      hosts.await(hosts.on(1).removeHost(id));
+    }
+    hosts.run(15_000);
+  }
+
+  private Status status(long host, long group) {
+    return hosts.running.get(host).find(group).orElseThrow().status();
+  }
+
+  private void assertFenced(long shard, long... ids) {
+    for (long id : ids) {
+      assertThat(hosts.failureOf(hosts.on(id).client(shard).propose(new Leases.Add(1))))
+          .isInstanceOf(RefusedException.class);
+      assertThat(status(id, shard).foundingConflict()).startsWith("this replica is superseded");
+      assertThat(hosts.running.get(id).storedGroups()).contains(shard);
+    }
+  }
+
+  private void loseAndRemoveTwo() {
+    hosts.propose(1, new Leases.Add(5));
+    crash(2, 3);
+    recover(CATALOG);
+    recover(SHARD);
+    remove(2, 3);
+  }
+
+  @Test
+  void aRemovedMajorityStopsAndStaysStoppedWithoutItsSuccessor() {
+    loseAndRemoveTwo();
+    assertThat(status(1, SHARD).foundingConflict()).isEmpty();
+    start(2, 3);
+    assertThat(status(1, SHARD).foundingConflict()).contains("holds a superseded replica");
+    assertFenced(SHARD, 2, 3);
+    assertThat(hosts.propose(1, new Leases.Add(1))).isEqualTo(6);
+    for (long side : List.of(1L, 2L)) {
+      HostReport report = HostReport.of(hosts.on(side));
+      assertThat(Diagnosis.of(List.of(report), List.of()).problems())
+          .map(Problem::kind)
+          .contains(ProblemKind.SUPERSEDED_REPLICA)
+          .doesNotContain(ProblemKind.TWO_FOUNDINGS);
+    }
+
+    crash(1, 2, 3, 4);
+    start(2, 3);
+    assertFenced(SHARD, 2, 3);
+  }
+
+  @Test
+  void theCatalogSpeaksForASuccessorThatHasMoved() {
+    loseAndRemoveTwo();
+    hosts.admit(5);
+    hosts.await(hosts.on(1).resize(SHARD, Set.of(5L)));
+    start(2, 3);
+    assertFenced(SHARD, 2, 3);
+  }
+
+  @Test
+  void aDeletedShardStopsOnARemovedHost() {
+    hosts.await(hosts.on(1).create(8, Set.of(4L)));
+    hosts.run(1_000);
+    crash(4);
+    hosts.await(hosts.on(1).delete(8));
+    remove(4);
+    start(4);
+    hosts.connect(4, 1);
+    hosts.run(100);
+    assertFenced(8, 4);
+  }
+
+  @Test
+  void aMereRefusalStopsNobody() {
+    hosts.await(hosts.on(1).create(8, Set.of(4L)));
+    hosts.run(1_000);
+    hosts.reportRefusal(4, 1);
+    hosts.run(3_000);
+    assertThat(hosts.await(hosts.on(4).client(8).propose(new Leases.Add(1))).value()).isOne();
+    assertThat(status(4, 8).foundingConflict()).isEmpty();
+  }
+
+  @Test
+  void aFenceEndsWhenTheReplicaHasTheSuccessorsState() {
+    crash(2, 3);
+    recover(CATALOG);
+    start(2, 3);
+    hosts.run(4_000);
+    for (long id = 1; id <= 4; id++) {
+      assertThat(status(id, CATALOG).foundingConflict()).isEmpty();
+      assertThat(hosts.disks.get(id).directoryState().supersededGroups()).isEmpty();
+    }
+    assertThat(hosts.await(hosts.on(2).list())).hasSize(1);
+  }
+
+  @Test
+  void aReinstatedReplicaServesAgain() {
+    hosts.await(hosts.on(1).create(8, Set.of(1L, 4L)));
+    hosts.await(hosts.on(1).client(8).propose(new Leases.Add(3)));
+    crash(4);
+    recover(8);
+    start(4);
+    hosts.await(hosts.on(1).reinstateReplica(8, 4));
+    hosts.run(10_000);
+    assertThat(status(4, 8).foundingConflict()).isEmpty();
+    hosts.await(hosts.on(1).recover(hosts.await(hosts.on(1).planRecovery(8, 4))));
+    hosts.run(4_000);
+    assertThat(hosts.await(hosts.on(4).client(8).propose(new Leases.Add(1))).value()).isEqualTo(4);
+  }
+
+  @Test
+  void aHostThatCannotFollowARestoredCatalogStopsAShardThatWasCreatedAgain() {
+    hosts.backUp(1, 2, 3);
+    hosts.await(hosts.on(1).create(8, Set.of(4L)));
+    hosts.run(1_000);
+    hosts.restore();
+    start(1, 2, 3);
+    for (long shard = 8; shard <= 10; shard++) {
+      hosts.await(hosts.on(1).create(shard, Hosts.FIRST));
+    }
+    start(4);
+    assertFenced(8, 4);
+    assertThat(status(1, 8).foundingConflict()).contains("member 4 holds a superseded replica");
+  }
+
+  @Test
+  void aPlanAccountsForAHostWhoseAdditionThePlannerMissed() {
+    crash(3);
+    hosts.admit(5);
+    hosts.await(hosts.on(1).setCatalogVoters(Set.of(1L, 2L, 5L)));
+    hosts.await(hosts.on(1).create(8, Set.of(5L)));
+    crash(1, 2, 4);
+    start(3);
+    hosts.connect(5, 3);
+    hosts.run(100);
+    RecoveryPlan plan = hosts.await(hosts.on(3).planRecovery(CATALOG, 0));
+    assertThat(plan.replicas()).map(RecoveryPlan.Replica::host).containsExactly(3L, 5L);
+    assertThat(plan.source()).isEqualTo(5);
+  }
+}
