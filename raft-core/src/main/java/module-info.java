@@ -16,6 +16,7 @@ module dev.balsa.raft {
   exports dev.balsa.raft.service;
   exports dev.balsa.raft.shard;
   exports dev.balsa.raft.spi;
+  exports dev.balsa.raft.spi.dns;
   exports dev.balsa.raft.trace;
   exports dev.balsa.raft.state to
       dev.balsa.raft.simulator;

@@ -10,6 +10,7 @@ import dev.balsa.raft.contract.RecordingListener;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.dns.HostNames;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -68,7 +69,7 @@ class FailureReportingTest {
 
   /** With a certificate for this host, or without TLS if it is null. */
   private NettyTransport build(String host, Consumer<TransportOptions> options) {
-    NameResolver.Lookup none =
+    HostNames.Lookup none =
         name -> {
           throw new UnknownHostException(name);
         };
@@ -169,7 +170,7 @@ class FailureReportingTest {
   @Test
   void errorWhileResolvingIsLoggedAndTheDialRepeated() throws Exception {
     AtomicBoolean isBroken = new AtomicBoolean(true);
-    NameResolver.Lookup lookup =
+    HostNames.Lookup lookup =
         name -> {
           if (isBroken.getAndSet(false)) {
             throw new NoSuchMethodError("missing()");

@@ -29,6 +29,7 @@ import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import dev.balsa.raft.spi.Transport.SnapshotRequest;
+import dev.balsa.raft.spi.dns.HostNames;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -930,7 +931,7 @@ class NettyTransportTest {
 
   @Test
   void aNameThatDoesNotExistIsTriedAgain(@TempDir Path hosts) throws Exception {
-    NameResolver.Lookup unknown =
+    HostNames.Lookup unknown =
         host -> {
           throw new UnknownHostException(host);
         };

@@ -2,10 +2,12 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.spi.dns.HostNames;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.AdminGrpc.AdminFutureStub;
 import dev.balsa.remote.proto.BackupsGrpc;
 import dev.balsa.remote.proto.BackupsGrpc.BackupsBlockingV2Stub;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
@@ -14,6 +16,8 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,6 +39,7 @@ import picocli.CommandLine.ScopeType;
 /** The options that say how to connect, and the connections. */
 @NullMarked
 final class Endpoints {
+  private static final long REDIAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final Pattern ADDRESS =
       Pattern.compile("(?i)(?:https?://|grpc://)?(?:\\[([0-9a-f:.]+)]|([\\w.-]+)):(\\d{1,5})/?");
 
@@ -74,7 +79,9 @@ final class Endpoints {
       description = "Allow addresses beyond loopback without TLS.")
   private boolean isPlaintext;
 
-  private final Map<String, ManagedChannel> channels = new HashMap<>();
+  private record Dial(ManagedChannel channel, int number, long startNanos) {}
+
+  private final Map<String, Dial> dials = new HashMap<>();
 
   List<String> seeds() {
     if (seeds.isEmpty()) {
@@ -100,14 +107,43 @@ final class Endpoints {
 
   /** Throws {@link IllegalArgumentException} if the options do not allow this address. */
   AdminFutureStub stub(String address) {
-    return AdminGrpc.newFutureStub(channels.computeIfAbsent(address, this::connect));
+    return AdminGrpc.newFutureStub(channel(address));
   }
 
   BackupsBlockingV2Stub backups(String address) {
-    return BackupsGrpc.newBlockingV2Stub(channels.computeIfAbsent(address, this::connect));
+    return BackupsGrpc.newBlockingV2Stub(channel(address));
   }
 
-  private ManagedChannel connect(String address) {
+  /** Replaces a channel that is not connected: it would keep dialing a restarted pod's old IP. */
+  private ManagedChannel channel(String address) {
+    Dial dial = dials.get(address);
+    if (dial == null) {
+      dial = new Dial(connect(address, 0), 0, System.nanoTime());
+    } else if (dial.channel().getState(false) != ConnectivityState.READY
+        && System.nanoTime() - dial.startNanos() > REDIAL_NANOS) {
+      dial.channel().shutdown(); // calls in flight continue
+      dial = new Dial(connect(address, dial.number() + 1), dial.number() + 1, System.nanoTime());
+    }
+    dials.put(address, dial);
+    return dial.channel();
+  }
+
+  /** A redial avoids the JVM's DNS cache, and takes the name's addresses in turn. */
+  private static NettyChannelBuilder dial(String host, int port, int redials) {
+    try {
+      if (redials > 0) {
+        List<InetAddress> found = HostNames.system(System::nanoTime).resolve(host);
+        return NettyChannelBuilder.forAddress(
+                new InetSocketAddress(found.get(redials % found.size()), port))
+            .overrideAuthority(NetUtil.toSocketAddressString(host, port));
+      }
+    } catch (UnknownHostException e) {
+      // gRPC's resolver reports this to the caller.
+    }
+    return NettyChannelBuilder.forAddress(host, port);
+  }
+
+  private ManagedChannel connect(String address, int redials) {
     Matcher parts = ADDRESS.matcher(address);
     if (!parts.matches() || Integer.parseInt(parts.group(3)) > 65_535) {
       throw new IllegalArgumentException(
@@ -120,7 +156,7 @@ final class Endpoints {
           address + " asks for TLS; pass --cacert, --cert and --key");
     }
     String host = parts.group(1) != null ? parts.group(1) : parts.group(2);
-    return secure(NettyChannelBuilder.forAddress(host, Integer.parseInt(parts.group(3))), host)
+    return secure(dial(host, Integer.parseInt(parts.group(3)), redials), host)
         .disableRetry()
         .proxyDetector(any -> null)
         .keepAliveTime(20, TimeUnit.SECONDS)
@@ -175,6 +211,6 @@ final class Endpoints {
   }
 
   void close() {
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    dials.values().forEach(dial -> dial.channel().shutdownNow());
   }
 }

@@ -3,10 +3,17 @@ package dev.balsa.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.ResumingServer;
 import dev.balsa.remote.TestCa;
+import dev.balsa.remote.TestCluster;
+import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.Target;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,6 +40,39 @@ class EndpointsTest {
 
       assertThat(server.sessions.take()).isNotEqualTo(server.sessions.take());
     } finally {
+      endpoints.close();
+    }
+  }
+
+  /** The JVM does not know this hosts file, so the first attempt fails and is cached. */
+  @Test
+  @Tag("slow")
+  void aNameThatDidNotResolveIsLookedUpAgain(@TempDir Path directory) throws Exception {
+    Endpoints endpoints = CommandLine.populateCommand(new Endpoints(), "--plaintext");
+    try (TestCluster cluster = new TestCluster()) {
+      String address =
+          cluster
+              .start(directory, 1, false, settings -> settings.authorizer(Authorizer.ALLOW_ALL))
+              .host(1)
+              .address;
+      Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 pod-0.invalid\n");
+      System.setProperty("jdk.net.hosts.file", hosts.toString());
+      HostReport report = null;
+      while (report == null) {
+        try {
+          report =
+              endpoints
+                  .stub(address.replace("127.0.0.1", "pod-0.invalid"))
+                  .inspect(Target.getDefaultInstance())
+                  .get();
+        } catch (ExecutionException e) {
+          assertThat(e).hasMessageContaining("UNAVAILABLE");
+          Thread.sleep(50);
+        }
+      }
+      assertThat(report.getId()).isEqualTo(1);
+    } finally {
+      System.clearProperty("jdk.net.hosts.file");
       endpoints.close();
     }
   }

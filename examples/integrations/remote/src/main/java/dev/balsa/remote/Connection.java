@@ -57,6 +57,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private final Queue<Attempt> unsent = new ArrayDeque<>();
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
   private final long startNanos = System.nanoTime();
+  private @Nullable AddressLookup lookup;
   private @Nullable ManagedChannel channel;
   private @Nullable StreamObserver<RequestBatch> out;
 
@@ -75,13 +76,16 @@ final class Connection implements StreamObserver<ResponseBatch> {
     this.hosts = hosts;
   }
 
+  @SuppressWarnings("deprecation") // the alternative is a resolver that is registered JVM-wide
   void open(Supplier<ChannelCredentials> credentials) {
     try {
       InetSocketAddress target = Wire.address(address);
+      lookup = new AddressLookup(target);
       // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
           NettyChannelBuilder.forAddress(
                   target.getHostString(), target.getPort(), credentials.get())
+              .nameResolverFactory(lookup)
               .eventLoopGroup(hosts.loop)
               .channelFactory(liveness::newSocket)
               .directExecutor()
@@ -245,6 +249,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** Called at each tick. Leaves a host that is stopped or cut off, but not one that is slow. */
   void checkAlive(Duration pingTimeout) {
     if (!isReady()) {
+      // A deleted pod's address drops packets, so the attempt would last for attemptTimeout.
+      if (!isClosed && lookup != null && lookup.hasMoved()) {
+        close("its name has a new address");
+      }
       return;
     }
     if (liveness.tick(!sent.isEmpty())) {

@@ -1,165 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.netty.address;
 
-import dev.balsa.raft.spi.DataFiles;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.net.Inet6Address;
-import java.net.InetAddress;
+import dev.balsa.raft.spi.dns.HostNames;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Resolves peers' names to their current addresses.
- *
- * <p>{@link InetAddress} caches an address for 30 s and a failure for 10 s. The settings for that
- * are JVM-wide and read only once, so a library can neither rely on them nor change them. This
- * class avoids the cache instead:
- *
- * <ol>
- *   <li>It reads the hosts file itself.
- *   <li>It asks the JVM for other names with a mix of upper and lower case that changes over time.
- *       DNS ignores case and the JVM's cache does not, so each new spelling reaches the system's
- *       resolver, with its search domains and other settings.
- * </ol>
+ * Resolves peers' addresses with {@link HostNames}, which avoids the JVM's cache.
  *
  * <p><b>Threads.</b> Any. Resolving a name blocks.
  */
 @NullMarked
 public final class NameResolver {
-  /** The JVM's default time to cache an address, and a second. */
-  private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(31);
+  private final HostNames names;
 
-  /** A spelling is used at least this long, which limits the queries for one name. */
-  private static final long MIN_SPELLING_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
-  /** Limits one name to 256 entries in the JVM's cache, even if they never expire. */
-  private static final int MAX_VARIED_LETTERS = 8;
-
-  /** The JVM's look-up. */
-  public interface Lookup {
-    InetAddress[] addressesOf(String host) throws UnknownHostException;
+  public NameResolver(Path hostsFile, HostNames.Lookup jvm, LongSupplier nanoTime) {
+    this(new HostNames(hostsFile, jvm, nanoTime));
   }
 
-  private final Path hostsFile;
-  private final Lookup jvm;
-  private final LongSupplier nanoTime;
-
-  public NameResolver(Path hostsFile, Lookup jvm, LongSupplier nanoTime) {
-    this.hostsFile = hostsFile;
-    this.jvm = jvm;
-    this.nanoTime = nanoTime;
+  private NameResolver(HostNames names) {
+    this.names = names;
   }
 
   /** The resolver for this JVM. */
   public static NameResolver system() {
-    return new NameResolver(
-        Path.of(System.getProperty("jdk.net.hosts.file", defaultHostsFile())),
-        InetAddress::getAllByName,
-        System::nanoTime);
-  }
-
-  /** On Windows any user could create /etc/hosts, and so redirect peers. */
-  private static String defaultHostsFile() {
-    return DataFiles.isWindows()
-        ? Objects.requireNonNullElse(System.getenv("SystemRoot"), "C:/Windows")
-            + "/System32/drivers/etc/hosts"
-        : "/etc/hosts";
+    return new NameResolver(HostNames.system(System::nanoTime));
   }
 
   /** The addresses that the host has now; at least one. Does not block for an IP address. */
   public List<InetSocketAddress> resolve(Address address) throws UnknownHostException {
-    List<InetSocketAddress> resolved = new ArrayList<>();
-    for (InetAddress each : addressesOf(address)) {
-      // Without the spelling that was looked up, which would otherwise appear in error messages.
-      InetAddress plain =
-          each instanceof Inet6Address six && six.getScopeId() != 0
-              ? Inet6Address.getByAddress(null, six.getAddress(), six.getScopeId())
-              : InetAddress.getByAddress(each.getAddress());
-      resolved.add(new InetSocketAddress(plain, address.port()));
-    }
-    return resolved;
-  }
-
-  private List<InetAddress> addressesOf(Address address) throws UnknownHostException {
     String host = address.host();
-    if (Hosts.literal(host) != null) {
-      return List.of(InetAddress.getAllByName(Hosts.canonical(host)));
-    }
-    // Also needed for correctness: the hosts file lookups of the JDK and of musl respect case, so
-    // another spelling would miss an entry that is meant to override DNS.
-    List<InetAddress> listed = listed(Hosts.canonical(host));
-    if (!listed.isEmpty()) {
-      return listed;
-    }
-    if (address.isLoopback()) {
-      return List.of(jvm.addressesOf("localhost"));
-    }
-    try {
-      return List.of(jvm.addressesOf(currentSpelling(host)));
-    } catch (UnknownHostException e) {
-      // A resolver that respects case knows the name only as it was written.
-      return List.of(jvm.addressesOf(host));
-    }
-  }
-
-  /** A spelling whose previous use is older than the JVM's cache entry for it. */
-  private String currentSpelling(String host) {
-    char[] chars = host.toLowerCase(Locale.ROOT).toCharArray();
-    List<Integer> letters = new ArrayList<>();
-    for (int i = 0; i < chars.length && letters.size() < MAX_VARIED_LETTERS; i++) {
-      if (chars[i] >= 'a' && chars[i] <= 'z') {
-        letters.add(i);
-      }
-    }
-    // A name with few letters has few spellings, and each has to last longer.
-    int spellings = 1 << letters.size();
-    long period = Math.max(MIN_SPELLING_NANOS, CACHE_NANOS / Math.max(1, spellings - 1));
-    long upperCaseBits = Math.floorDiv(nanoTime.getAsLong(), period);
-    for (int letter : letters) {
-      if ((upperCaseBits & 1) != 0) {
-        chars[letter] = Character.toUpperCase(chars[letter]);
-      }
-      upperCaseBits >>= 1;
-    }
-    return new String(chars);
-  }
-
-  /** The hosts file's addresses for a name, in the JVM's order of address families. */
-  private List<InetAddress> listed(String name) {
-    List<InetAddress> found = new ArrayList<>();
-    try (BufferedReader lines = Files.newBufferedReader(hostsFile, StandardCharsets.ISO_8859_1)) {
-      for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-        if (!line.toLowerCase(Locale.ROOT).contains(name)) {
-          continue;
-        }
-        String[] words = line.split("#", -1)[0].strip().split("\\s+", -1);
-        if (Hosts.literal(words[0]) != null
-            && Arrays.stream(words).skip(1).map(Hosts::canonical).anyMatch(name::equals)) {
-          found.add(InetAddress.getByName(Hosts.canonical(words[0])));
-        }
-      }
-    } catch (IOException e) {
-      // No readable hosts file, as on Windows: the JVM's look-up covers it.
-      return List.of();
-    }
-    if (Boolean.getBoolean("java.net.preferIPv4Stack")) {
-      found.removeIf(Inet6Address.class::isInstance);
-    }
-    boolean prefersIpv6 = Boolean.getBoolean("java.net.preferIPv6Addresses");
-    found.sort(Comparator.comparing(each -> (each instanceof Inet6Address) != prefersIpv6));
-    return found;
+    return names.resolve(Hosts.literal(host) == null ? host : Hosts.canonical(host)).stream()
+        .map(each -> new InetSocketAddress(each, address.port()))
+        .toList();
   }
 }
