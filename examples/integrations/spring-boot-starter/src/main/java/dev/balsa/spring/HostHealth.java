@@ -4,6 +4,8 @@ package dev.balsa.spring;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -85,8 +87,17 @@ final class HostHealth {
     return node.read(
         () -> {
           progressNanos = System.nanoTime();
-          return current.add(node.group());
+          return hasItsVote(node) && current.add(node.group());
         });
+  }
+
+  /** A new or emptied replica serves reads before it votes. A rollout must wait for the vote. */
+  private static boolean hasItsVote(RaftNode<?> node) {
+    Membership members = node.status().membership();
+    Member self = members.member(node.self().id());
+    return self != null
+        && self.memberId().matches(node.self())
+        && (members.voters().contains(self.id()) || !self.autoPromote());
   }
 
   /** Replicas start in the background, so only the catalog knows which are still to come. */

@@ -4,28 +4,36 @@ package dev.balsa.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.FileSystemUtils;
 
 @DisabledOnOs(value = OS.MAC, disabledReason = "has only one loopback address")
 class PodsTest extends Applications {
   private final Map<Integer, ConfigurableApplicationContext> pods = new TreeMap<>();
+  private Class<?> kind = OneGroup.class;
   private int port;
 
   @BeforeEach
@@ -50,7 +58,7 @@ class PodsTest extends Applications {
   }
 
   private void run(int pod, String... changed) throws IOException {
-    pods.put(pod, start(OneGroup.class, properties(pod, changed)));
+    pods.put(pod, start(kind, properties(pod, changed)));
   }
 
   private void empty(int pod) throws IOException {
@@ -59,18 +67,32 @@ class PodsTest extends Applications {
   }
 
   private RaftNode<?> node(int pod) {
-    return pods.get(pod).getBean(RaftNode.class);
+    return kind == OneGroup.class
+        ? pods.get(pod).getBean(RaftNode.class)
+        : pods.get(pod).getBean(Shards.class).catalog();
   }
 
   private void awaitVote(int pod) throws Exception {
+    await(() -> isReady(pods.get(pod)));
+    // A rollout stops the next pod now.
+    assertThat(node(pod).status().membership().isVoter(node(pod).self().id())).isTrue();
     await(
         () -> {
           Membership members = node(pod).status().membership();
-          return isReady(pods.get(pod))
-              && !members.isJoint()
-              && members.isVoter(node(pod).self().id())
-              && members.binds(node(pod).self());
+          return !members.isJoint() && members.binds(node(pod).self());
         });
+  }
+
+  /** Repeats a call that an election or another membership change can refuse. */
+  private static void retry(Callable<Future<?>> call) throws Exception {
+    while (true) {
+      try {
+        call.call().get();
+        return;
+      } catch (ExecutionException e) {
+        Thread.sleep(50);
+      }
+    }
   }
 
   @SuppressWarnings("unchecked") // the bean of OneGroup
@@ -170,6 +192,63 @@ class PodsTest extends Applications {
         OneGroup.class,
         "says which cluster to join",
         properties(0, "balsa.pods.founders=0", "balsa.join-timeout=0"));
+  }
+
+  /** The leader scans by ordinal, so it has passed pod 1 when it admits a later one. */
+  @ParameterizedTest
+  @Tag("slow")
+  @ValueSource(classes = {OneGroup.class, PortZeroTest.Sharded.class})
+  void aRemovedPodStaysOutUntilItsIdIsRetired(Class<?> service) throws Exception {
+    kind = service;
+    String founders = "balsa.pods.founders=2";
+    run(0, founders);
+    run(1, founders);
+    awaitVote(0);
+    awaitVote(1);
+    retry(() -> node(1).readyTerm() != 0 ? node(1).readIndex() : node(0).transferLeadership(2));
+    remove(2);
+    run(2, founders);
+    await(() -> isReady(pods.get(2)));
+    assertThat(node(2).status().membership().contains(2)).as("while it runs").isFalse();
+
+    // Only pod 2 is left, which joined after that removal.
+    retry(() -> node(0).takeSnapshot());
+    remove(1);
+    retry(() -> node(2).takeSnapshot());
+    empty(1);
+    for (int pod : new int[] {0, 2}) {
+      pods.get(pod).close();
+    }
+    for (int pod : new int[] {0, 2, 1, 3}) {
+      run(pod, founders);
+    }
+    await(() -> isReady(pods.get(3)));
+    assertThat(node(3).status().membership().members())
+        .as("with its volume or an empty one")
+        .extracting(Member::id)
+        .containsExactly(3L, 4L);
+    assertThat(isReady(pods.get(0)) || isReady(pods.get(1))).isFalse();
+
+    empty(1);
+    for (int pod : new int[] {2, 3, 1}) {
+      pods.get(pod).close();
+      run(pod, founders, "balsa.pods.retired-ids=2");
+    }
+    await(() -> isReady(pods.get(1)));
+    assertThat(node(1).self().id()).isEqualTo(1002);
+  }
+
+  private void remove(long id) throws Exception {
+    int other = id == 1 ? 2 : 0;
+    retry(
+        () -> {
+          if (!node(other).status().membership().contains(id)) {
+            return node(other).readIndex();
+          }
+          return kind == OneGroup.class
+              ? node(other).requestMembershipChange(MembershipChange.none().remove(id))
+              : pods.get(other).getBean(Shards.class).removeHost(id);
+        });
   }
 
   @ParameterizedTest
