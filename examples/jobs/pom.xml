@@ -55,7 +55,7 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- Only the demo runs it. -->
+      <!-- For the demo and the image. -->
       <groupId>dev.balsa</groupId>
       <artifactId>balsa-admin</artifactId>
       <version>${project.version}</version>

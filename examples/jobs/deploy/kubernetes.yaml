@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The job queue as a StatefulSet; see docs/4-operate/kubernetes.md. Set the image to one that runs JobsApplication.
+# The job queue as a StatefulSet; see docs/4-operate/kubernetes.md. The Dockerfile beside this file builds the image.
 # There is no TLS here, so the NetworkPolicy is all that protects the ports: any client may administer.
 apiVersion: v1
 kind: Service
@@ -15,6 +15,7 @@ spec:
     - {name: peer, port: 7100}
     - {name: remote, port: 7200}
     - {name: http, port: 7300}
+    - {name: management, port: 7400}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -28,12 +29,12 @@ spec:
       from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: jobs}
-    - ports: [{port: remote}]
+    - ports: [{port: remote}, {port: http}]
       from:
         - podSelector:
             matchLabels: {jobs-client: "true"}
-    # Health and metrics.
-    - ports: [{port: http}]
+    # Health and metrics. This port takes no commands.
+    - ports: [{port: management}]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -53,6 +54,10 @@ spec:
   replicas: 3
   # One founder alone never becomes ready.
   podManagementPolicy: Parallel
+  # A rolling update would stop a second pod beside a sick one: it ignores the disruption budget.
+  # After a change of the template, run examples/distribution/src/deploy/rollout.sh.
+  updateStrategy: {type: OnDelete}
+  minReadySeconds: 10
   selector:
     matchLabels: {app.kubernetes.io/name: jobs}
   template:
@@ -95,6 +100,10 @@ spec:
             - --balsa.remote.plaintext=true
             - --server.address=0.0.0.0
             - --server.port=7300
+            - --management.server.address=0.0.0.0
+            - --management.server.port=7400
+            # A pod with one failed replica counts against the disruption budget. It still gets traffic.
+            - --management.endpoint.health.group.readiness.include=readinessState,balsa
             - --management.endpoints.web.exposure.include=health,prometheus
           env:
             - name: NAMESPACE
@@ -104,18 +113,19 @@ spec:
             - {name: peer, containerPort: 7100}
             - {name: remote, containerPort: 7200}
             - {name: http, containerPort: 7300}
+            - {name: management, containerPort: 7400}
           # Allows 30 minutes to find the cluster and to open the log.
           startupProbe:
-            httpGet: {path: /actuator/health/liveness, port: http}
+            httpGet: {path: /actuator/health/liveness, port: management}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 360
           livenessProbe:
-            httpGet: {path: /actuator/health/liveness, port: http}
+            httpGet: {path: /actuator/health/liveness, port: management}
             timeoutSeconds: 10
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /actuator/health/readiness, port: http}
+            httpGet: {path: /actuator/health/readiness, port: management}
             periodSeconds: 5
             timeoutSeconds: 10
           resources:

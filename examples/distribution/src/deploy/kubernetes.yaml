@@ -44,6 +44,10 @@ spec:
   replicas: 3
   # One member alone never becomes ready.
   podManagementPolicy: Parallel
+  # A rolling update would stop a second pod beside a sick one: it ignores the disruption budget.
+  # After a change of the template, run rollout.sh.
+  updateStrategy: {type: OnDelete}
+  minReadySeconds: 10
   selector:
     matchLabels: {app.kubernetes.io/name: balsa-kv}
   template:

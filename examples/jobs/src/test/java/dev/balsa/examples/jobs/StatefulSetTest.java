@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.RemoteClient;
+import java.io.File;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URLConnection;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * Runs processes with the arguments of the manifest, which differ only in {@code HOSTNAME}. A hosts
- * file gives each its own loopback address.
+ * Runs the image's entry point with the arguments of the manifest, in processes that differ only in
+ * {@code HOSTNAME}. A hosts file gives each its own loopback address.
  */
 @Tag("e2e")
 @Timeout(900)
@@ -40,11 +43,14 @@ class StatefulSetTest {
   private final List<String> arguments = new ArrayList<>();
   private int remotePort;
   private int httpPort;
+  private int managementPort;
+  private Image image;
 
   @BeforeEach
   void readTheManifest() throws IOException {
     remotePort = FreePorts.port();
     httpPort = FreePorts.port();
+    managementPort = FreePorts.port();
     String manifest =
         Files.readString(Path.of("deploy/kubernetes.yaml"))
             .replace("0.0.0.0", "${HOSTNAME}.jobs.test.svc")
@@ -52,8 +58,10 @@ class StatefulSetTest {
             .replace("/var/lib/jobs", "${HOSTNAME}")
             .replace(":7100", ":" + FreePorts.port())
             .replace(":7200", ":" + remotePort)
-            .replace("=7300", "=" + httpPort);
-    arguments.add(JobsApplication.class.getName());
+            .replace("=7300", "=" + httpPort)
+            .replace("=7400", "=" + managementPort);
+    image = Image.build(directory.resolve("image"));
+    arguments.addAll(image.entryPoint());
     Pattern.compile("(?m)^ +- (--.*)$")
         .matcher(manifest)
         .results()
@@ -75,26 +83,21 @@ class StatefulSetTest {
     return "127.0.0." + (10 + pod);
   }
 
-  private Process java(String name, List<String> rest) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-UsePerfData",
-                "-Djava.io.tmpdir=" + directory,
-                "-Djdk.net.hosts.file=" + directory.resolve("hosts"),
-                "-cp",
-                System.getProperty("java.class.path")));
-    command.addAll(rest);
+  private Process start(String name, List<String> command) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder(command)
+        new ProcessBuilder(Stream.concat(Stream.of("env"), command.stream()).toList())
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve(name + ".log").toFile());
     builder.environment().put("HOSTNAME", name);
+    Path java = Path.of(System.getProperty("java.home"), "bin");
+    builder.environment().put("PATH", java + File.pathSeparator + System.getenv("PATH"));
+    builder
+        .environment()
+        .put(
+            "JAVA_TOOL_OPTIONS",
+            "-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Djava.io.tmpdir=%s -Djdk.net.hosts.file=%s"
+                .formatted(directory, directory.resolve("hosts")));
     Process process = builder.start();
     processes.put(name, process);
     return process;
@@ -106,7 +109,7 @@ class StatefulSetTest {
 
   private void startAndAwait(int... pods) throws Exception {
     for (int pod : pods) {
-      java("jobs-" + pod, arguments);
+      start("jobs-" + pod, arguments);
     }
     for (int pod : pods) {
       while (!isReady(pod)) {
@@ -119,7 +122,7 @@ class StatefulSetTest {
   private boolean isReady(int pod) {
     try {
       URLConnection probe =
-          URI.create("http://" + ip(pod) + ":" + httpPort + "/actuator/health/readiness")
+          URI.create("http://" + ip(pod) + ":" + managementPort + "/actuator/health/readiness")
               .toURL()
               .openConnection(Proxy.NO_PROXY);
       probe.setReadTimeout(60_000);
@@ -130,23 +133,38 @@ class StatefulSetTest {
     }
   }
 
+  private int submit(int port) throws Exception {
+    URI uri = URI.create("http://" + ip(0) + ":" + port + "/shards/1/jobs?payload=resize");
+    var post = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+    post.setRequestMethod("POST");
+    post.setRequestProperty("Idempotency-Key", "over HTTP");
+    return post.getResponseCode();
+  }
+
   private void kill(int pod) {
     processes.get("jobs-" + pod).destroyForcibly().onExit().join();
   }
 
   /** An election can fail a command, and these are safe to repeat. */
   private void admin(String command) throws Exception {
-    List<String> line = new ArrayList<>(List.of("dev.balsa.admin.AdminTool", "-y", "--plaintext"));
+    List<String> line = new ArrayList<>(List.of(image.program("balsa-admin"), "-y", "--plaintext"));
     line.addAll(List.of("-e", ip(1) + ":" + remotePort, "-t", "2m"));
     line.addAll(List.of(command.split(" ", -1)));
-    for (int attempt = 1; java("admin", line).waitFor() != 0; attempt++) {
+    for (int attempt = 1; start("admin", line).waitFor() != 0; attempt++) {
       assertThat(attempt).as(log("admin")).isLessThan(5);
     }
   }
 
   private void runClient(String action) throws Exception {
-    List<String> line = List.of(Client.class.getName(), ip(3) + ":" + remotePort, action);
-    assertThat(java("client", line).waitFor()).as(log("client")).isZero();
+    List<String> line =
+        List.of(
+            "java",
+            "-cp",
+            System.getProperty("java.class.path"),
+            Client.class.getName(),
+            ip(3) + ":" + remotePort,
+            action);
+    assertThat(start("client", line).waitFor()).as(log("client")).isZero();
   }
 
   /** In a process of its own, which has the hosts file. */
@@ -182,12 +200,21 @@ class StatefulSetTest {
     startAndAwait(0);
     assertThat(log("jobs-0")).contains("belongs to an existing cluster");
 
-    // The shard's quorum now needs the emptied pod, so wait until it votes again.
-    do {
-      admin("members --group 1");
-    } while (!Pattern.compile("(?m)^1 +1 +(voter|leader) +RUNNING").matcher(log("admin")).find());
+    // The shard's quorum now needs the emptied pod, which votes because it is ready.
     kill(4);
     runClient("count");
     assertThat(log("client")).contains("waiting: 1.");
+
+    assertThat(submit(managementPort)).isEqualTo(404);
+    int status;
+    do {
+      status = submit(httpPort);
+    } while (status >= 500);
+    assertThat(status).isEqualTo(200);
+
+    String pipe = "\"$0\" --plaintext -e $1 -t 2m backup - >backup.tar && \"$0\" verify backup.tar";
+    List<String> line =
+        List.of("sh", "-c", pipe, image.program("balsa-admin"), ip(1) + ":" + remotePort);
+    assertThat(start("backup", line).waitFor()).as(log("backup")).isZero();
   }
 }
