@@ -101,3 +101,104 @@ tests:
             exp_annotations:
               summary: the store of a is 90% full
               description: At 100 % it takes no more puts. Compact it, delete, or raise --quota-backend-bytes.
+
+  - name: a pod leaves service discovery, and returns at a new address
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x40}
+      - {series: 'up{job="balsa-kv", instance="b"}', values: 1x40}
+      - {series: 'up{job="balsa-kv", instance="c"}', values: 1x4 stale}
+      - {series: 'up{job="balsa-kv", instance="d"}', values: _x20 1x20}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="2"}', values: 1x40}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="3"}', values: 1x40}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="MembersDown"}', value: 1}
+          - {labels: '{alertname="QuorumAtRisk"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 22m
+        exp_samples: []
+
+  - name: all members die
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x4 0x200}
+      - {series: 'up{job="balsa-kv", instance="b"}', values: 1x4 0x200}
+      - {series: 'up{job="balsa-kv", instance="c"}', values: 1x4 0x200}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="2"}', values: 1x4 stale}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="3"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MembersDown"}', value: 1}
+          - {labels: '{alertname="QuorumAtRisk"}', value: 1}
+          - {labels: '{alertname="QuorumLost"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{alertname="MembersDown"}', value: 1}
+          - {labels: '{alertname="QuorumAtRisk"}', value: 1}
+          - {labels: '{alertname="QuorumLost"}', value: 1}
+
+  - name: all pods leave service discovery
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x4 stale}
+      - {series: 'up{job="balsa-kv", instance="b"}', values: 1x4 stale}
+      - {series: 'up{job="balsa-kv", instance="c"}', values: 1x4 stale}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="2"}', values: 1x4 stale}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="3"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MembersDown"}', value: 1}
+          - {labels: '{alertname="QuorumAtRisk"}', value: 1}
+          - {labels: '{alertname="QuorumLost"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3h
+        exp_samples:
+          - {labels: '{alertname="MembersDown"}', value: 1}
+          - {labels: '{alertname="QuorumAtRisk"}', value: 1}
+          - {labels: '{alertname="QuorumLost"}', value: 1}
+
+  - name: a member is removed
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x20}
+      - {series: 'up{job="balsa-kv", instance="b"}', values: 1x20}
+      - {series: 'up{job="balsa-kv", instance="c"}', values: 1x4 stale}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="2"}', values: 1x20}
+      - {series: 'etcd_network_active_peers{job="balsa-kv", instance="a", Remote="3"}', values: 1x4 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: []
+
+  - name: a restart resets the counters, and the old address is forgotten
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x20}
+      - {series: 'up{job="balsa-kv", instance="b"}', values: 1x6 stale}
+      - {series: 'etcd_server_leader_changes_seen_total{job="balsa-kv", instance="a"}', values: 9x5 1x15}
+      - {series: 'etcd_server_leader_changes_seen_total{job="balsa-kv", instance="b"}', values: 0+2x6 stale}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []
+
+  - name: failed writes on a member that runs
+    interval: 1m
+    input_series:
+      - {series: 'up{job="balsa-kv", instance="a"}', values: 1x20}
+      - {series: 'etcd_server_proposals_failed_total{job="balsa-kv", instance="a"}', values: 0+2x20}
+      - {series: 'etcd_server_leader_changes_seen_total{job="balsa-kv", instance="a"}', values: 0+1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ManyFailedProposals"}', value: 1}
+          - {labels: '{alertname="ManyLeaderChanges"}', value: 1}

@@ -4,8 +4,21 @@
 groups:
   - name: balsa-kv
     rules:
+      # A deleted pod leaves service discovery and has no `up`, so the others' peers count too.
+      # If no target is left, the size is the last one that was seen within a day.
+      - record: job:balsa_kv_members:count
+        expr: |
+          max by (job) (
+            count by (job) (up{job="balsa-kv"})
+            or count by (job, instance) (etcd_network_active_peers{job="balsa-kv"}) + 1
+          )
+          or max by (job) (last_over_time(job:balsa_kv_members:count[1d])) and on (job) last_over_time(up{job="balsa-kv"}[1d])
+
+      - record: job:balsa_kv_members_up:count
+        expr: sum by (job) (up{job="balsa-kv"}) or 0 * job:balsa_kv_members:count
+
       - alert: MembersDown
-        expr: sum by (job) (up{job="balsa-kv"} == bool 0) > 0
+        expr: job:balsa_kv_members:count - job:balsa_kv_members_up:count > 0
         for: 3m
         labels:
           severity: warning
@@ -14,13 +27,24 @@ groups:
           description: "Start them again; exit statuses say whether that helps (examples/kv/docs/operations.md)."
 
       - alert: QuorumAtRisk
-        expr: sum by (job) (up{job="balsa-kv"}) <= floor(count by (job) (up{job="balsa-kv"}) / 2) + 1 and count by (job) (up{job="balsa-kv"}) > 2 and sum by (job) (up{job="balsa-kv"}) < count by (job) (up{job="balsa-kv"})
+        expr: |
+          job:balsa_kv_members_up:count <= floor(job:balsa_kv_members:count / 2) + 1
+          and job:balsa_kv_members_up:count < job:balsa_kv_members:count
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has no member to lose: {{ $value }} are up"
           description: "If one more stops, nothing can be written."
+
+      - alert: QuorumLost
+        expr: job:balsa_kv_members_up:count <= floor(job:balsa_kv_members:count / 2)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.job }} has no majority: {{ $value }} are up"
+          description: "Nothing can be written. Start the members, and delete nothing."
 
       - alert: NoLeader
         expr: etcd_server_has_leader{job="balsa-kv"} == 0
@@ -32,7 +56,7 @@ groups:
           description: "It takes no writes. Either a majority is down, or it is cut off from it."
 
       - alert: ManyLeaderChanges
-        expr: increase(etcd_server_leader_changes_seen_total{job="balsa-kv"}[15m]) >= 4
+        expr: increase(etcd_server_leader_changes_seen_total{job="balsa-kv"}[15m]) >= 4 and on (job, instance) up
         for: 5m
         labels:
           severity: warning
@@ -68,7 +92,7 @@ groups:
           description: "Start the members that are down. 'etcdctl endpoint status' names what is missing."
 
       - alert: ManyFailedProposals
-        expr: increase(etcd_server_proposals_failed_total{job="balsa-kv"}[15m]) > 5
+        expr: increase(etcd_server_proposals_failed_total{job="balsa-kv"}[15m]) > 5 and on (job, instance) up
         for: 5m
         labels:
           severity: warning

@@ -2,235 +2,260 @@
 #
 # Prometheus alerts for a service that exports BalsaMetrics. Scrape each cluster as a job of its own.
 # The links begin with the external label balsa_manual: set it to the URL of your copy of docs/, with a final slash.
+# The label `problem` is the name that `balsa-admin status` prints; those alerts leave the advice to it.
 groups:
   - name: balsa
     rules:
+      # The jobs that are Balsa clusters. A dead one stays known while it has targets, and for a day without any.
+      - record: job:balsa_known:group
+        expr: |
+          group by (job) (last_over_time(balsa_groups[1d]))
+          or group by (job) (last_over_time(job:balsa_known:group[1d]) and on (job) up == 0)
+
       - alert: BalsaServiceDown
-        expr: count by (job) (last_over_time(balsa_groups[1h])) unless count by (job) (balsa_groups)
+        expr: job:balsa_known:group unless on (job) balsa_groups
         for: 2m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: no-quorum}
         annotations:
           summary: "No host of {{ $labels.job }} reports its metrics"
-          description: "Start the hosts, and delete nothing. If a host exits, find its message in the table."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#from-symptom-to-command"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#no-quorum"
 
+      # A target that has left service discovery has no `up`; BalsaMemberMissing reports that host.
       - alert: BalsaHostDown
-        expr: up == 0 and on (job, instance) last_over_time(balsa_groups[1h])
+        expr: up == 0 and on (job) job:balsa_known:group
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: host-down}
         annotations:
           summary: "{{ $labels.instance }}: the host cannot be scraped"
-          description: "Start it. If it exits, find its message in the table."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#from-symptom-to-command"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#host-down"
 
+      - alert: BalsaHostRestarting
+        expr: (changes(up[30m]) >= 6 or resets(balsa_turns_total[30m]) >= 3) and up and on (job) job:balsa_known:group
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the host has restarted or been unreachable three times in 30 minutes"
+          description: "Read the end of its previous log."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#restarts"
+
+      # Halted groups count as failed too, and need another remedy.
       - alert: BalsaGroupFailed
-        expr: balsa_groups_failed > 0
-        labels: {severity: critical}
+        expr: balsa_groups_failed > 0 unless balsa_groups_failed <= balsa_groups_halted
+        labels: {severity: critical, problem: replica-failed}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} group(s) have failed"
-          description: "Read the cause in the log. Restart a shard with balsa-admin restart, and otherwise the process."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/shards.md#a-replica-that-does-not-run"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#replica-failed"
 
       - alert: BalsaGroupHalted
         expr: balsa_groups_halted > 0
-        labels: {severity: critical}
+        labels: {severity: critical, problem: group-halted}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} group(s) are halted at an entry"
-          description: "Correct the code, or skip the entry."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/halted-groups.md#correct-the-code-or-skip"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#group-halted"
 
       - alert: BalsaDatabaseReopening
         expr: balsa_groups_reopening > 0
-        labels: {severity: warning}
+        labels: {severity: warning, problem: disk-failing}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} replica(s) reopen their database"
-          description: "Free disk space; the log names the fault."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/halted-groups.md#reopening-after-a-passing-fault"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-failing"
 
       - alert: BalsaReplicasDiffer
         expr: balsa_groups_diverged > 0
-        labels: {severity: critical}
+        labels: {severity: critical, problem: replicas-differ}
         annotations:
           summary: "{{ $labels.instance }}: the replicas of {{ $value }} group(s) differ"
-          description: "Find the cause, and replace the wrong replica. The minority may be right."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/state-checks.md#when-replicas-differ"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#replicas-differ"
 
       - alert: BalsaFoundedTwice
         expr: balsa_founding_conflicts > 0
-        labels: {severity: critical}
+        labels: {severity: critical, problem: two-foundings}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} group(s) have met another founding"
-          description: "Give the members their real directories."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#two-foundings"
+          summary: "{{ $labels.instance }}: {{ $value }} group(s) have met another founding, or have a superseded replica"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#two-foundings"
 
       - alert: BalsaRepairBlocked
         expr: balsa_repairs_blocked > 0
         for: 5m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: repair-blocked}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} repair(s) are blocked"
-          description: "Run balsa-admin repairs, and find its message in the table."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#from-symptom-to-command"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#repair-blocked"
 
       - alert: BalsaRepairSlow
         expr: balsa_repairs_pending > 0
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: repairing}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} repair(s) have not finished"
-          description: "Run balsa-admin repairs, and check the disk."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#watching-a-repair"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#repairing"
 
+      # A removed or unadmitted replica knows no leader, although its group has one.
       - alert: BalsaNoLeader
-        expr: balsa_groups_without_leader > 0
+        expr: |
+          balsa_groups_without_leader > 0
+          unless balsa_groups_without_leader <= balsa_groups_removed + balsa_groups_awaiting_admission
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: no-quorum}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} group(s) know no leader"
-          description: "Start a majority of the members. If they are gone for good, recover the group."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/recovery.md#one-group"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#no-quorum"
 
+      # By job, here and below, where the state outlasts the host that reports it.
       - alert: BalsaMemberMissing
-        expr: balsa_groups_missing_members > 0
+        expr: sum by (job) (balsa_groups_missing_members) > 0
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: host-down}
         annotations:
-          summary: "{{ $labels.instance }}: a member does not answer in {{ $value }} group(s)"
-          description: "Find it with balsa-admin members, and start or remove it."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/membership.md#removing-or-moving-a-member"
+          summary: "{{ $labels.job }}: a member does not answer in {{ $value }} group(s)"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#host-down"
 
       - alert: BalsaNotAdmitted
         expr: balsa_groups_awaiting_admission > 0
         for: 10m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: not-admitted}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} replica(s) wait to be admitted"
-          description: "Add the member with balsa-admin add."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/membership.md#adding-a-member"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#not-admitted"
 
       - alert: BalsaReplicaRemoved
         expr: balsa_groups_removed > 0
         for: 30m
-        labels: {severity: info}
+        labels: {severity: info, problem: member-removed}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} removed replica(s) still run"
-          description: "Stop the member, or delete its replica."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/membership.md#removing-or-moving-a-member"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#member-removed"
 
       - alert: BalsaReplicaStopped
         expr: balsa_groups_stopped > 0
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: unexpected-replica}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} stored group(s) do not run"
-          description: "Start or delete them. With shards, run balsa-admin unexpected."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/shards.md#unexpected-replicas"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#unexpected-replica"
 
       - alert: BalsaRestoreSlow
         expr: balsa_groups_restoring > 0
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: repairing}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} replica(s) wait for the state of another member"
-          description: "Read the leader's log."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/leadership.md#a-leader-that-cannot-serve-a-snapshot"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#repairing"
 
       - alert: BalsaDatabaseCorrupt
         expr: balsa_groups_corrupt > 0
-        labels: {severity: warning}
+        labels: {severity: warning, problem: repairing}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} database(s) are corrupt"
-          description: "Check the disk. The member repairs itself unless BalsaRepairBlocked or BalsaGroupFailed fires too."
-          runbook_url: "{{ $externalLabels.balsa_manual }}5-reference/durable-state-machines.md#corruption"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#repairing"
 
       - alert: BalsaSnapshotsFailing
         expr: balsa_groups_failing_snapshots > 0
         for: 15m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: disk-failing}
         annotations:
           summary: "{{ $labels.instance }}: snapshots fail in {{ $value }} group(s)"
-          description: "Read the cause in the log."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/leadership.md#a-leader-that-cannot-serve-a-snapshot"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-failing"
 
       - alert: BalsaDiskFull
         expr: balsa_groups_storage_full > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: disk-full}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} group(s) are on a full disk"
-          description: "Free space."
-          runbook_url: "{{ $externalLabels.balsa_manual }}5-reference/configuration.md#when-the-disk-fills"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-full"
 
       - alert: BalsaDiskStalled
         expr: balsa_groups_disk_stalled > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: disk-failing}
         annotations:
           summary: "{{ $labels.instance }}: log writes do not complete in {{ $value }} group(s)"
-          description: "Check the disk."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/zones-and-regions.md#disk"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#disk-failing"
 
       - alert: BalsaApplyStalled
         expr: balsa_groups_apply_stalled > 0
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: apply-stalled}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} state machine(s) are behind"
-          description: "Wait for a replay to end, or make apply faster. The log has the stack of a blocked thread."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/leadership.md#a-slow-or-hung-state-machine"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#apply-stalled"
 
       - alert: BalsaMemberLagging
-        expr: balsa_groups_lagging_members > 0
+        expr: sum by (job) (balsa_groups_lagging_members) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: a member cannot catch up in {{ $value }} group(s)"
+          summary: "{{ $labels.job }}: a member cannot catch up in {{ $value }} group(s)"
           description: "The log names the member. Check its link, disk and state machine."
-          runbook_url: "{{ $externalLabels.balsa_manual }}5-reference/configuration.md#followers-that-catch-up"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
 
       - alert: BalsaFeatureLevelBehind
-        expr: balsa_groups_below_feature_level > 0
+        expr: max by (job) (balsa_groups_below_feature_level) > 0
         for: 1d
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} group(s) are below the newest feature level"
+          summary: "{{ $labels.job }}: {{ $value }} group(s) are below the newest feature level"
           description: "Run balsa-admin raise-level once no rollback is planned."
-          runbook_url: "{{ $externalLabels.balsa_manual }}5-reference/compatibility.md#feature-level"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#feature-level"
 
       - alert: BalsaShardLost
-        expr: balsa_shards_lost > 0
+        expr: max by (job) (balsa_shards_lost) > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: shard-lost}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} shard(s) have no replica with data"
-          description: "Bring back a disk, restore the shard, or delete it."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/recovery.md#a-shard-without-data"
+          summary: "{{ $labels.job }}: {{ $value }} shard(s) have no replica with data"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#shard-lost"
 
       - alert: BalsaShardBlocked
-        expr: balsa_shards_with_problems > 0
+        expr: max by (job) (balsa_shards_with_problems) > 0
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: warning, problem: move-stuck}
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value }} shard(s) report a problem"
-          description: "Run balsa-admin shards, which says what each one waits for."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/shards.md#move-a-shard"
+          summary: "{{ $labels.job }}: {{ $value }} shard(s) report a problem"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#move-stuck"
 
       - alert: BalsaShardReplicaDown
         expr: balsa_shard_replicas_down > 0
         for: 2m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: replica-failed}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} replica(s) cannot start or do not run"
-          description: "Read the cause in the log or the health details, and run balsa-admin restart."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/shards.md#a-replica-that-does-not-run"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#replica-failed"
 
+      # Corruption is often found at a start, before the first scrape, so the counter is never seen to rise.
       - alert: BalsaCorruptionFound
-        expr: increase(balsa_corruptions_found_total[1h]) > 0
+        expr: |
+          increase(balsa_corruptions_found_total[1h]) > 0
+          or (max_over_time(balsa_corruptions_found_total[1h]) > 0 unless last_over_time(balsa_corruptions_found_total[1h] offset 1h))
+          or (balsa_corruptions_found_total > 0 and resets(balsa_turns_total[1h]) > 0)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }}: corrupt or missing data was found in the last hour"
           description: "Check the disk, also if the repair has finished."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/repair.md#corrupt-entries-and-snapshots"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#corruption"
 
       - alert: BalsaOverloaded
         expr: rate(balsa_proposals_shed_total[5m]) + rate(balsa_requests_refused_total[5m]) > 0
@@ -239,7 +264,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: requests are being refused"
           description: "Send less or smaller commands, or add capacity."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/requests.md#overload"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#overload"
 
       - alert: BalsaDiskSlow
         expr: rate(balsa_write_seconds_accumulated_total[5m]) / rate(balsa_write_seconds_observations_total[5m]) > 0.1
@@ -248,16 +273,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: a log write takes {{ $value | humanizeDuration }} on average"
           description: "Give the log a faster disk, or one of its own."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/zones-and-regions.md#disk"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#slow-hosts"
 
       - alert: BalsaSessionTableFull
         expr: balsa_groups_session_table_full > 0
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, problem: session-table-full}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} group(s) refuse new sessions or keys"
-          description: "See the table with balsa-admin sessions. Raise the limit or lower the time to live with set-session-limits."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/typed-commands.md#limits-and-expiry"
+          description: "Run balsa-admin status, and do what it says."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/runbook.md#session-table-full"
 
       - alert: BalsaRemoteOverloaded
         expr: rate(balsa_remote_overloaded_total[5m]) > 0
@@ -266,7 +291,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the remote port refuses requests as overloaded"
           description: "Send less, or raise the limit that the refusal names."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/remote.md#limits"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#overload"
 
       - alert: BalsaRemoteConnectionsRefused
         expr: rate(balsa_remote_connections_refused_total[5m]) > 0
@@ -275,7 +300,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the remote port is at its connection limit"
           description: "Share one client per process, or raise maxConnections."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/remote.md#limits"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#overload"
 
       - alert: BalsaRemoteClientsEvicted
         expr: rate(balsa_remote_evictions_total[5m]) > 0
@@ -284,7 +309,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: slow clients are disconnected to free memory"
           description: "Find the slow clients, or raise memoryBytes."
-          runbook_url: "{{ $externalLabels.balsa_manual }}3-build/remote.md#memory"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#overload"
 
       - alert: BalsaRemoteRequestsDenied
         expr: rate(balsa_remote_denied_total[5m]) > 0
@@ -293,4 +318,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the remote port denies requests"
           description: "Check the clients' certificates and the authorizer."
-          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/security.md#remote-clients"
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#denied-requests"

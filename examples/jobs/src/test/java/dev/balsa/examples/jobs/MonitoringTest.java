@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
@@ -17,10 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -102,7 +105,7 @@ class MonitoringTest {
   /** The states that need an operator. */
   private static List<String> gaugesOfTheManual() throws IOException {
     String section =
-        Files.readString(MANUAL.resolve("4-operate/monitoring.md")).split("\n## ", -1)[1];
+        Files.readString(MANUAL.resolve("5-reference/metrics.md")).split("\n## ", -1)[1];
     List<String> gauges =
         Pattern.compile("(?m)^\\|`(\\w+)`\\|")
             .matcher(section)
@@ -119,7 +122,9 @@ class MonitoringTest {
   }
 
   private static List<Map<String, Object>> rules() throws IOException {
-    return list(list(new Yaml().load(Files.readString(ALERTS)), "groups").get(0), "rules");
+    return list(list(new Yaml().load(Files.readString(ALERTS)), "groups").get(0), "rules").stream()
+        .filter(rule -> rule.containsKey("alert"))
+        .toList();
   }
 
   /** A scrape that repeats for 40 minutes, except for the series that are replaced. */
@@ -137,12 +142,16 @@ class MonitoringTest {
 
   /** Exactly these alerts are in that state after 40 minutes. */
   private static List<Map<String, Object>> alerts(String state, String... names) {
+    return List.of(alertsAt("40m", state, names));
+  }
+
+  private static Map<String, Object> alertsAt(String time, String state, String... names) {
     List<Map<String, Object>> samples = new ArrayList<>();
     for (String name : names) {
       samples.add(Map.of("labels", "{alertname=\"" + name + "\"}", "value", 1));
     }
-    String query = "count by (alertname) (ALERTS{alertstate=~\"" + state + "\"})";
-    return List.of(Map.of("expr", query, "eval_time", "40m", "exp_samples", samples));
+    String query = "group by (alertname) (ALERTS{alertstate=~\"" + state + "\"})";
+    return Map.of("expr", query, "eval_time", time, "exp_samples", samples);
   }
 
   private static void promtool(List<Map<String, Object>> scenarios) throws Exception {
@@ -176,11 +185,13 @@ class MonitoringTest {
     Map<String, Map<String, String>> causes = new TreeMap<>();
     List<Map<String, Object>> rules = rules();
     for (String gauge : gaugesOfTheManual()) {
-      var own = rules.stream().filter(rule -> rule.get("expr").equals("balsa_" + gauge + " > 0"));
+      Pattern raised = Pattern.compile("balsa_" + gauge + "\\)? > 0");
+      var own = rules.stream().filter(rule -> raised.matcher((String) rule.get("expr")).find());
       var rule = own.findFirst().orElseThrow(() -> new AssertionError("no rule for " + gauge));
       causes.put((String) rule.get("alert"), Map.of(series(gauge), "0 1+0x39"));
     }
     causes.put("BalsaHostDown", Map.of(UP, "1 0+0x39"));
+    causes.put("BalsaHostRestarting", Map.of(UP, "1x30 0 1 0 1 0 1x4"));
     causes.put("BalsaServiceDown", Map.of(series("groups"), "2 stale"));
     causes.put("BalsaCorruptionFound", Map.of(series("corruptions_found_total"), "0 1+0x39"));
     causes.put("BalsaOverloaded", Map.of(series("proposals_shed_total"), "0+9x40"));
@@ -207,6 +218,148 @@ class MonitoringTest {
   }
 
   @Test
+  void aHaltedGroupAndARemovedReplicaRaiseOnlyTheirOwnAlerts() throws Exception {
+    String one = "1x40";
+    promtool(
+        List.of(
+            scenario(
+                healthy,
+                Map.of(series("groups_failed"), one, series("groups_halted"), one),
+                alerts("firing", "BalsaGroupHalted")),
+            scenario(
+                healthy,
+                Map.of(series("groups_without_leader"), one, series("groups_removed"), one),
+                alerts("firing", "BalsaReplicaRemoved"))));
+  }
+
+  /** Each line is an instance, a metric and its values, one a minute. */
+  private static Map<String, Object> story(List<String> lines, List<Map<String, Object>> checks) {
+    List<Map<String, String>> input = new ArrayList<>();
+    for (String line : lines) {
+      String[] words = line.split(" ", 3);
+      String series = words[1] + "{job=\"jobs\",instance=\"" + words[0] + "\"}";
+      input.add(Map.of("series", series, "values", words[2]));
+    }
+    return Map.of("interval", "1m", "input_series", input, "promql_expr_test", checks);
+  }
+
+  private static Map<String, Object> firing(String time, String... names) {
+    return alertsAt(time, "firing", names);
+  }
+
+  private static List<Map<String, Object>> panels() throws IOException {
+    return list(new Yaml().load(Files.readString(FILES.resolve("dashboard.json"))), "panels");
+  }
+
+  private static String query(Map<String, Object> target) {
+    return ((String) target.get("expr"))
+        .replace("$job", "jobs")
+        .replace("$instance", ".*")
+        .replace("$__rate_interval", "5m");
+  }
+
+  private static Map<String, Object> tile(String time, String legend, int value)
+      throws IOException {
+    var target =
+        panels().stream()
+            .flatMap(panel -> list(panel, "targets").stream())
+            .filter(each -> each.get("legendFormat").equals(legend))
+            .findFirst()
+            .orElseThrow();
+    var sample = List.of(Map.of("labels", "{}", "value", value));
+    return Map.of("expr", query(target), "eval_time", time, "exp_samples", sample);
+  }
+
+  @Test
+  void deadHostsStayVisibleAndNoTileKeepsItsLastValue() throws Exception {
+    List<Map<String, Object>> gone = new ArrayList<>();
+    for (Map<String, Object> panel : panels()) {
+      if (panel.get("type").equals("stat")) {
+        assertThat(list(panel, "targets"))
+            .allMatch(target -> Objects.equals(target.get("instant"), true));
+        // Grafana shows "no data" in the color of the first step.
+        assertThat(panel.get("fieldConfig").toString()).contains("steps=[{color=red, value=null}");
+      }
+    }
+    gone.add(firing("3h", "BalsaServiceDown"));
+    gone.add(tile("3h", "hosts down", 1));
+    gone.add(tile("3h", "hosts reporting", 0));
+    promtool(
+        List.of(
+            story(List.of("a up 1x4 stale", "a balsa_groups 1x4 stale"), gone),
+            story(
+                List.of("a up 1x4 0x1600", "b up 1x4 0x1600", "a balsa_groups 1x4 stale"),
+                List.of(
+                    firing("26h", "BalsaServiceDown", "BalsaHostDown"),
+                    tile("26h", "hosts down", 2))),
+            // Another program's target is not a host.
+            story(List.of("a up 0x20"), List.of(firing("20m")))));
+  }
+
+  @Test
+  void aHostThatChangesItsAddressIsDownUntilItAnswersThere() throws Exception {
+    promtool(
+        List.of(
+            story(
+                List.of(
+                    "a up 1x200",
+                    "a balsa_groups 1x200",
+                    "a balsa_transport_peers 1x200",
+                    "old up 1x4 stale",
+                    "old balsa_groups 1x4 stale",
+                    "new up _x10 0x170 1x19",
+                    "new balsa_groups _x181 1x19"),
+                List.of(
+                    tile("3m", "hosts down", 0),
+                    tile("7m", "hosts down", 1),
+                    firing("3h", "BalsaHostDown"),
+                    tile("3h", "hosts down", 1),
+                    firing("182m"),
+                    tile("182m", "hosts down", 0),
+                    tile("182m", "hosts reporting", 2))),
+            // The leader that reports it changes, or gets a new address, within the alert's delay.
+            story(
+                List.of(
+                    "a balsa_groups_missing_members 1x3 stale",
+                    "b balsa_groups_missing_members _x4 1x3",
+                    "a balsa_shards_with_problems 1x20 stale",
+                    "b balsa_shards_with_problems _x21 1x20"),
+                List.of(firing("6m", "BalsaMemberMissing"), firing("35m", "BalsaShardBlocked")))));
+  }
+
+  @Test
+  void corruptionThatIsFoundAtAStartRaisesItsAlertForAnHour() throws Exception {
+    String found = "BalsaCorruptionFound";
+    promtool(
+        List.of(
+            story(
+                List.of("new balsa_corruptions_found_total _x10 1x100"),
+                List.of(firing("12m", found), firing("80m"))),
+            story(
+                List.of(
+                    "a balsa_corruptions_found_total 1x200", "a balsa_turns_total 9+9x100 1+9x99"),
+                List.of(firing("90m"), firing("105m", found), firing("170m")))));
+  }
+
+  @Test
+  void anAlertForAProblemHasItsNameAndNoAdviceOfItsOwn() throws IOException {
+    List<String> names = Stream.of(ProblemKind.values()).map(ProblemKind::toString).toList();
+    for (Map<String, Object> rule : rules()) {
+      String problem = (String) ((Map<?, ?>) rule.get("labels")).get("problem");
+      Map<?, ?> annotations = (Map<?, ?>) rule.get("annotations");
+      String url = (String) annotations.get("runbook_url");
+      if (problem == null) {
+        assertThat(url).contains("4-operate/monitoring.md#");
+      } else {
+        assertThat(names).contains(problem);
+        assertThat(url).endsWith("4-operate/runbook.md#" + problem);
+        assertThat(annotations.get("description"))
+            .isEqualTo("Run balsa-admin status, and do what it says.");
+      }
+    }
+  }
+
+  @Test
   void everyRuleLinksToASectionOfTheManual() throws IOException {
     for (Map<String, Object> rule : rules()) {
       String url = (String) ((Map<?, ?>) rule.get("annotations")).get("runbook_url");
@@ -225,15 +378,9 @@ class MonitoringTest {
   @Test
   void everyQueryOfTheDashboardFindsItsSeries() throws Exception {
     List<Map<String, Object>> checks = new ArrayList<>();
-    Map<String, Object> dashboard =
-        new Yaml().load(Files.readString(FILES.resolve("dashboard.json")));
-    for (Map<String, Object> panel : list(dashboard, "panels")) {
+    for (Map<String, Object> panel : panels()) {
       for (Map<String, Object> target : list(panel, "targets")) {
-        String query =
-            ((String) target.get("expr"))
-                .replace("$job", "jobs")
-                .replace("$instance", ".*")
-                .replace("$__rate_interval", "5m");
+        String query = query(target);
         var one = List.of(Map.of("labels", "{}", "value", 1));
         checks.add(Map.of("expr", "count(" + query + ")", "eval_time", "10m", "exp_samples", one));
       }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the tables in {@code docs/4-operate/monitoring.md}, each under the name of its class. */
-class MonitoringPageTest {
+/** Checks the tables in {@code docs/5-reference/metrics.md}, each under the name of its class. */
+class MetricsPageTest {
   @Test
   void everyHostMetricHasItsTypeAndAUnit() throws IOException {
     Field[] metrics = HostMetrics.class.getFields();
@@ -70,9 +70,9 @@ class MonitoringPageTest {
   private static Map<String, List<String>> checkNames(Class<?> type, Stream<String> names)
       throws IOException {
     Map<String, List<String>> rows =
-        Page.read("docs/4-operate/monitoring.md").table(type.getSimpleName());
+        Page.read("docs/5-reference/metrics.md").table(type.getSimpleName());
     assertThat(rows.keySet())
-        .as("rows under '%s' in docs/4-operate/monitoring.md", type.getSimpleName())
+        .as("rows under '%s' in docs/5-reference/metrics.md", type.getSimpleName())
         .containsExactlyInAnyOrderElementsOf(names.distinct().toList());
     return rows;
   }

@@ -166,6 +166,17 @@ class MonitoringTest {
     Shell.run("promtool", "check", "rules", file.toString()).succeeds();
   }
 
+  @Test
+  void theMembersPanelFallsToZeroWhenAllAreGone(@TempDir Path scratch) throws Exception {
+    StringBuilder test = new StringBuilder("tests:\n  - interval: 1m\n    promql_expr_test:\n");
+    for (String query : queries().subList(0, 3)) {
+      test.append("      - {expr: '%s', exp_samples: [{labels: '{}', value: 0}]}".formatted(query))
+          .append('\n');
+    }
+    Path file = Files.writeString(scratch.resolve("test.yml"), test);
+    Shell.run("promtool", "test", "rules", file.toString()).succeeds();
+  }
+
   private static List<String> queries() throws IOException {
     Matcher query =
         Pattern.compile("\"expr\": \"((?:[^\"\\\\]|\\\\.)*)\"")
