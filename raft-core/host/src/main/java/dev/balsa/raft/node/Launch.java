@@ -166,7 +166,7 @@ final class Launch {
       }
       if (!directory.isFormatted()) {
         long own = clusterId();
-        if (bootstrap != null && options.repair()) {
+        if (bootstrap != null && options.repair() && bootstrap.addresses().containsKey(self)) {
           restored =
               ClusterRestore.findRestored(bootstrap, self, Objects.requireNonNull(transport));
         }

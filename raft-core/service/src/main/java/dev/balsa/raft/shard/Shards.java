@@ -434,14 +434,13 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
     }
   }
 
-  private static RaftException withOmissionHint(RaftException failure, long shard) {
+  private static boolean isUnavailable(RaftException failure) {
     return failure instanceof ShardException e
-            && (e.reason() == Reason.LOST || e.reason() == Reason.HALTED)
-        ? new ShardException(
-            e.reason(),
-            "%s. To back up the other shards, use BackupWriter.without(Set.of(%sL))"
-                .formatted(e.getMessage(), shard))
-        : failure;
+        && (e.reason() == Reason.LOST || e.reason() == Reason.HALTED);
+  }
+
+  private static String omissionHint(long shard) {
+    return ". To back up the other shards, use BackupWriter.without(Set.of(" + shard + "L))";
   }
 
   private void add(BackupWriter writer, long group, @Nullable PartSource others)
@@ -451,10 +450,16 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       image = GroupImage.await(capture(group));
     } catch (RaftException e) {
       if (others == null) {
-        throw withOmissionHint(e, group);
+        throw e instanceof ShardException refusal && isUnavailable(e)
+            ? new ShardException(refusal.reason(), e.getMessage() + omissionHint(group))
+            : e;
       }
       try (InputStream part = others.open(group)) {
         writer.add(part);
+      } catch (IOException failure) {
+        throw isUnavailable(e)
+            ? new IOException(failure.getMessage() + omissionHint(group), failure)
+            : failure;
       }
       return;
     }

@@ -37,7 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -138,7 +138,9 @@ public record ClusterRestore(
     // With the backup's state, an emptied host could not be repaired in a group that has since left
     // it, or of which it is the only voter.
     boolean isLost =
-        mayRepair && findCluster(founders, self, transport, id -> id == clusterId).isPresent();
+        mayRepair
+            && findCluster(founders, self, transport, answer -> answer.clusterId() == clusterId)
+                .isPresent();
     if (!isFormatted) {
       directory.format(clusterId, self);
     }
@@ -205,17 +207,29 @@ public record ClusterRestore(
    * cannot be derived without the backup.
    */
   public static OptionalLong findRestored(Members founders, long self, Transport transport) {
-    return findCluster(founders, self, transport, id -> id >>> ID_HASH_BITS == ID_TAG);
+    // The address keeps a member with a mistyped peer from taking its id's place in another
+    // service.
+    String address = Members.addressOf(Addresses.normalized(founders, transport).member(self));
+    return findCluster(
+        founders,
+        self,
+        transport,
+        answer ->
+            answer.clusterId() >>> ID_HASH_BITS == ID_TAG
+                && address.equals(answer.addresses().get(self)));
   }
 
   /** A cluster that has already run with another directory of this member. */
   private static OptionalLong findCluster(
-      Members founders, long self, @Nullable Transport transport, LongPredicate isWanted) {
+      Members founders,
+      long self,
+      @Nullable Transport transport,
+      Predicate<Introduction> isWanted) {
     for (Map.Entry<Long, String> founder : founders.addresses().entrySet()) {
       try {
         if (transport != null && founder.getKey() != self) {
           Introduction answer = transport.ask(founder.getValue());
-          if (isWanted.test(answer.clusterId()) && answer.bound().contains(self)) {
+          if (isWanted.test(answer) && answer.bound().contains(self)) {
             return OptionalLong.of(answer.clusterId());
           }
         }

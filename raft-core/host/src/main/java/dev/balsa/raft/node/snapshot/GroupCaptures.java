@@ -220,7 +220,9 @@ public final class GroupCaptures {
           members.members().stream()
               .anyMatch(each -> Members.addressOf(each).equals(Members.sharedAddress(each.id())));
       return new BackupPart.Source(
-          isShard ? 0 : members.originId(), members.originId(), members.keepsOrigin());
+          isShard ? 0 : members.originId(),
+          members.originId(),
+          members.withFeatureLevel(levelOf(members)).keepsOrigin());
     }
 
     /**
