@@ -27,6 +27,9 @@ final class DatabaseVolume {
   /** The shards whose database was lost or overwritten, and may need another host's state. */
   final Set<Long> behind = new TreeSet<>();
 
+  /** By shard that this host restores: the name that its database gets when it is set aside. */
+  private final Map<Long, Path> nextSetAside = new TreeMap<>();
+
   DatabaseVolume(Path path) {
     this.path = path;
   }
@@ -36,6 +39,29 @@ final class DatabaseVolume {
     directories.remove(shard);
     behind.remove(shard);
     schemas.remove(shard);
+  }
+
+  /** Until {@link #endRestore}, a restore may set this shard's database aside. */
+  void beginRestore(long shard) {
+    int number = 1;
+    while (Files.exists(path.resolve("lost-" + number + "-group-" + shard))) {
+      number++;
+    }
+    nextSetAside.put(shard, path.resolve("lost-" + number + "-group-" + shard));
+  }
+
+  void endRestore(long shard) {
+    nextSetAside.remove(shard);
+  }
+
+  /** What its database has made durable. That goes with the files if a restore sets them aside. */
+  long promised(long shard) {
+    Path aside = nextSetAside.get(shard);
+    if (aside != null && Files.exists(aside)) {
+      flushed.remove(shard);
+      beginRestore(shard);
+    }
+    return flushed.getOrDefault(shard, 0L);
   }
 
   void forgetAll() {

@@ -343,8 +343,9 @@ public final class Drills {
     if (hosts.stream().allMatch(host -> host.id() <= Deployment.REPLICAS)) {
       hosts = hosts.subList(0, 1);
     }
-    operator.createAndUse(hosts);
+    long shard = operator.createAndUse(hosts);
     backups.take();
+    backups.restoreHealthyShard(shard);
     onLost(hosts);
     for (Server<?> host : hosts) {
       var unused = host.unmount();

@@ -74,6 +74,14 @@ final class ShardChecker<S, I, R> {
 
   private long latestMillis;
 
+  /** The hashes of the entries that a restore of the live shard has given up, by index. */
+  private final NavigableMap<Long, Integer> replaced = new TreeMap<>();
+
+  /** The indexes of that history are above the first and below the second. */
+  private long replacedAfter;
+
+  private long replacedBefore;
+
   ShardChecker(Deployment<R> world, long shard, Specification<S, I> specification) {
     this.world = world;
     this.shard = shard;
@@ -82,7 +90,8 @@ final class ShardChecker<S, I, R> {
   }
 
   long lastEntryUpTo(long index) {
-    return Objects.requireNonNullElse(log.floorKey(index), 0L);
+    Long given = index < replacedBefore ? replaced.floorKey(index) : null;
+    return given != null ? given : Objects.requireNonNullElse(log.floorKey(index), 0L);
   }
 
   /** The last entry that every replica must reach. A restore may have dropped later ones. */
@@ -121,6 +130,16 @@ final class ShardChecker<S, I, R> {
     latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
   }
 
+  /**
+   * A backup of this index replaces a live founding, whose replicas may still replay their logs.
+   */
+  void onReplacing(long index, Founding old) {
+    log.tailMap(index, false).forEach((at, entry) -> replaced.put(at, entry.hash()));
+    replacedAfter = index;
+
+    replacedBefore = (Founding.generationOf(Math.max(index, old.index())) + 1) << 46;
+  }
+
   private boolean isOutdated(Position at) {
     return at.host() == outdatedHost && Founding.generationOf(at.index()) == 0;
   }
@@ -145,6 +164,15 @@ final class ShardChecker<S, I, R> {
       return;
     }
     int hash = Arrays.hashCode(entry);
+    if (at.index() > replacedAfter && at.index() < replacedBefore) {
+      if (replaced.computeIfAbsent(at.index(), any -> hash) != hash) {
+        violated(
+            Property.STATE_MACHINE_SAFETY,
+            at,
+            "another replica of the replaced shard applied a different entry");
+      }
+      return;
+    }
     if (at.index() > lastEntryUpTo(Long.MAX_VALUE)) {
       log.put(at.index(), new Logged(hash, at));
       checkTime(at);

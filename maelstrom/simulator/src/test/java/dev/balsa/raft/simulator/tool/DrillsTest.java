@@ -65,6 +65,15 @@ class DrillsTest {
   }
 
   @Test
+  void deletedAndLiveShardsAreRestored() {
+    List<String> missing = new ArrayList<>(List.of("restore-deleted", "restore-live"));
+    for (long seed = 1; seed <= 10 && !missing.isEmpty(); seed++) {
+      missing.removeAll(run(FaultKind.SHARD_FROM_BACKUP, seed).marks());
+    }
+    assertThat(missing).isEmpty();
+  }
+
+  @Test
   void aLostQuorumIsRecoveredWithAllCheckersOnAndReplays() {
     SeedResult result = run(FaultKind.LOST_QUORUM, 2);
     assertThat(result.marks())
