@@ -72,6 +72,13 @@ public final class ProblemDrills {
         });
   }
 
+  /** Some commands, which all replicas store and know to be committed. */
+  private void write() {
+    int earlier = world.calls.size();
+    callUntil(() -> world.calls.stream().skip(earlier).filter(call -> call.index != 0).count() > 2);
+    world.passMillis(500);
+  }
+
   private void expectUnderLoad(ProblemKind kind) {
     drills.mayPause = true;
     callUntil(() -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
@@ -91,10 +98,7 @@ public final class ProblemDrills {
 
   public void stopHost() {
     stop(List.of(victim));
-    advice.expect(
-        world.placements.all().stream().allMatch(each -> each.voters().size() > 2)
-            ? ProblemKind.HOST_DOWN
-            : ProblemKind.NO_QUORUM);
+    advice.expect(ProblemKind.HOST_DOWN);
   }
 
   public void stopMajority() {
@@ -191,7 +195,7 @@ public final class ProblemDrills {
    */
   public void restoreMajority() {
     List<Runnable> restores = hosts.subList(0, 2).stream().map(this::copyOf).toList();
-    drills.restoreAll(() -> operator.use(shard), () -> restores.forEach(Runnable::run));
+    drills.restoreAll(this::write, () -> restores.forEach(Runnable::run));
     hosts.subList(0, 2).forEach(Server::switchOn);
     operator.await(() -> hosts.stream().anyMatch(this::leads));
     drills.switchOnAll();
@@ -212,11 +216,9 @@ public final class ProblemDrills {
       Volume log = new Volume(host.disk().volume());
       restores.add(() -> host.mount(log, host.databases));
     }
-    Runnable write =
+    Runnable writeAndFlush =
         () -> {
-          long before = world.checker(shard).lastKeptEntry();
-          callUntil(() -> world.checker(shard).lastKeptEntry() > before + 2);
-          world.passMillis(500);
+          write();
           for (Server<?> host : hosts) {
             operator.callOn(
                 host,
@@ -225,7 +227,7 @@ public final class ProblemDrills {
                     shards.replica(shard).thenCompose(replica -> replica.node().takeSnapshot()));
           }
         };
-    drills.restoreAll(write, () -> restores.forEach(Runnable::run));
+    drills.restoreAll(writeAndFlush, () -> restores.forEach(Runnable::run));
     drills.switchOnAll();
     advice.expect(ProblemKind.REPAIR_BLOCKED);
   }
