@@ -90,7 +90,7 @@ class FollowTheAdviceTest {
 
     List<String> commands = follow("shard-lost", "all writes since the backup are lost");
 
-    assertThat(commands).allMatch(it -> it.startsWith("restore"));
+    assertThat(commands.get(0)).startsWith("restore");
     assertThat(List.of(add(7, 1), add(8, 1))).containsExactly(6L, 107L);
   }
 

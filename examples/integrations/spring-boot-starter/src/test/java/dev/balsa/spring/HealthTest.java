@@ -121,6 +121,7 @@ class HealthTest extends Applications {
     HostHealth.Report report = context.getBean(HostHealth.class).report();
     assertThat(report.state()).isEqualTo(HostHealth.State.DOWN);
     assertThat(report.details()).containsEntry("halted", List.of(node.group()));
+    assertThat(report.details().get("diagnosis")).asString().contains("-halted: ");
     assertThat(isReady(context)).isFalse();
     assertThat(context.getBean(ApplicationAvailability.class).getLivenessState())
         .isEqualTo(LivenessState.CORRECT);
