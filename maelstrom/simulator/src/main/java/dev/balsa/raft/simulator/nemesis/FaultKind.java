@@ -260,7 +260,8 @@ public enum FaultKind {
   REMOVED_RUNNING_HOST(soon(), moment(), problem(ProblemDrills::removeRunningHost)),
   FILLED_SESSION_TABLE(soon(), moment(), problem(ProblemDrills::fillSessionTable)),
   EDITED_REPLICA(soon(), moment(), problem(ProblemDrills::editReplica)),
-  REFUSED_MIGRATION(soon(), moment(), problem(ProblemDrills::refuseMigration));
+  REFUSED_MIGRATION(soon(), moment(), problem(ProblemDrills::refuseMigration)),
+  REMOVED_HOSTS_RETURN(soon(), moment(), problem(ProblemDrills::returnRemovedHosts));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

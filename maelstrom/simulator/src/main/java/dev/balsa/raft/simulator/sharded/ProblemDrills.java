@@ -4,8 +4,10 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.Fault;
@@ -200,6 +202,56 @@ public final class ProblemDrills {
     operator.await(() -> hosts.stream().anyMatch(this::leads));
     drills.switchOnAll();
     advice.expect(ProblemKind.STALE_DIRECTORY);
+  }
+
+  /**
+   * Two of the shard's hosts die, and are removed after the recovery. They return with their disks,
+   * together or one at a time, and later restart cut off from the rest.
+   */
+  public void returnRemovedHosts() {
+    List<Server<?>> lost = hosts.subList(0, 2);
+    world.passMillis(1_000);
+    drills.onLost(lost);
+    lost.forEach(Server::retire);
+    drills.afterRecovery =
+        () -> {
+          for (Server<?> host : lost) {
+            operator.insist(ShardEvent.DRAIN, host.id(), shards -> shards.drain(host.id()));
+            operator.insist(
+                ShardEvent.REMOVE_HOST, host.id(), shards -> shards.removeHost(host.id()));
+          }
+          world.passMillis(5_000);
+          for (Server<?> host : lost) {
+            host.switchOn();
+            world.passMillis(random.oneIn(2) ? 0 : 3_000);
+          }
+          requireFenced(lost);
+          operator.require(
+              Property.CONTAINMENT,
+              operator.await(() -> conflictOn(hosts.get(2)).contains("superseded")),
+              "the successor does not report the old replicas of shard " + shard);
+          lost.forEach(Server::retire);
+          List<Runnable> reconnects =
+              lost.stream().map(host -> NetworkFaults.isolate(world, host)).toList();
+          lost.forEach(Server::switchOn);
+          requireFenced(lost);
+          lost.forEach(Server::retire);
+          reconnects.forEach(Runnable::run);
+        };
+  }
+
+  private void requireFenced(List<Server<?>> returned) {
+    world.passMillis(3_000);
+    operator.await(() -> returned.stream().allMatch(host -> host.node(shard).isPresent()));
+    for (Server<?> host : returned) {
+      operator.require(
+          Property.CONTAINMENT,
+          RecoveryChecker.fencing(shard, host.node(shard).map(RaftNode::status).orElse(null)));
+    }
+  }
+
+  private String conflictOn(Server<?> host) {
+    return host.node(shard).map(node -> node.status().foundingConflict()).orElse("");
   }
 
   private boolean leads(Server<?> host) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.model.Status;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.shard.UnexpectedReplica;
@@ -10,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks Containment, Inventory and Recoverability. Each method returns what is wrong, a line each.
@@ -27,6 +29,16 @@ final class RecoveryChecker {
         .filter(shard -> !touched.contains(shard) && !serves.test(shard))
         .map(shard -> "shard " + shard + " has all its data, and does not serve")
         .toList();
+  }
+
+  /** A superseded replica that has met its successor is kept, follows no leader, and reports it. */
+  static List<String> fencing(long shard, @Nullable Status old) {
+    if (old == null || old.last().index() == 0) {
+      return List.of("a superseded replica of shard " + shard + " was not kept");
+    }
+    return old.leader() == 0 && old.foundingConflict().contains("is superseded")
+        ? List.of()
+        : List.of("a superseded replica of shard " + shard + " is not fenced: " + old);
   }
 
   /** A replica outside its placement is stopped and listed, and a listed one exists. */

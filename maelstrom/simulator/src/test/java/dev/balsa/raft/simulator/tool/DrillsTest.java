@@ -34,7 +34,7 @@ class DrillsTest {
   @Test
   void eachProblemHasADrillAndTheAdviceMakesTheClusterWhole() {
     List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
-    assertThat(drills).hasSize(32);
+    assertThat(drills).hasSize(33);
     List<String> undrilled =
         new ArrayList<>(
             Arrays.stream(ProblemKind.values()).map(kind -> "problem-" + kind).toList());
@@ -53,6 +53,11 @@ class DrillsTest {
       }
     }
     assertThat(undrilled).isEmpty();
+  }
+
+  @Test
+  void removedHostsThatReturnAreFencedAlsoWithoutDatabases() {
+    assertThat(run(FaultKind.REMOVED_HOSTS_RETURN, 1).marks()).contains("recover");
   }
 
   @Test
