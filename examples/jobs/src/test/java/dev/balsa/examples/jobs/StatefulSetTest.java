@@ -216,5 +216,10 @@ class StatefulSetTest {
     List<String> line =
         List.of("sh", "-c", pipe, image.program("balsa-admin"), ip(1) + ":" + remotePort);
     assertThat(start("backup", line).waitFor()).as(log("backup")).isZero();
+    line =
+        List.of(
+            image.program("balsa-admin"), "--plaintext", "-e", ip(1) + ":" + remotePort, "status");
+    assertThat(start("status", line).waitFor()).as(log("status")).isNotZero();
+    assertThat(log("status")).contains("host-down");
   }
 }
