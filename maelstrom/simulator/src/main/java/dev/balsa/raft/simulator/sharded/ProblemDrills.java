@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step.Action;
-import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedMachine;
@@ -199,7 +198,9 @@ public final class ProblemDrills {
     List<Runnable> restores = hosts.subList(0, 2).stream().map(this::copyOf).toList();
     drills.restoreAll(this::write, () -> restores.forEach(Runnable::run));
     hosts.subList(0, 2).forEach(Server::switchOn);
+    // Until the new leader has committed an entry, the third host could still win, and heal them.
     operator.await(() -> hosts.stream().anyMatch(this::leads));
+    world.passMillis(500);
     drills.switchOnAll();
     advice.expect(ProblemKind.STALE_DIRECTORY);
   }
@@ -255,7 +256,7 @@ public final class ProblemDrills {
   }
 
   private boolean leads(Server<?> host) {
-    return host.node(shard).filter(node -> node.status().role() == RoleType.LEADER).isPresent();
+    return host.node(shard).filter(node -> node.readyTerm() != 0).isPresent();
   }
 
   /** All logs are restored to an earlier time than the databases. */
