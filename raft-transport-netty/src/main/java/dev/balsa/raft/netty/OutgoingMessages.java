@@ -170,6 +170,10 @@ final class OutgoingMessages extends ChannelInboundHandlerAdapter implements Pac
       // Else there are bytes under way, and any bytes are answered with a sign of life.
       channel.writeAndFlush(
           channel.alloc().buffer(FrameDecoder.LENGTH_BYTES).writeInt(0), channel.voidPromise());
+      if (isPaced) {
+        pacer.probe(System.nanoTime());
+        drain();
+      }
     }
   }
 

@@ -253,6 +253,13 @@ public final class Pacer {
     }
   }
 
+  /** Measures the round trip of an idle link, so that it is known when a burst comes. */
+  public void probe(long now) {
+    if (window.isIdle() && window.available(now) > 0) {
+      mark(now);
+    }
+  }
+
   private void mark(long now) {
     out.frame(1).writeByte(PacedFrames.MARK);
     window.onMark(now);

@@ -63,6 +63,11 @@ public final class SendWindow {
   /** The round-trip time without a queue of this connection's making. */
   private long roundTrip;
 
+  /** Its value before the current flight of marks, and when that flight's first echo came. */
+  private long earlierRoundTrip;
+
+  private long flightEchoedAt = Long.MIN_VALUE;
+
   /** How many more bytes may be sent now; may be negative. */
   public long available(long now) {
     if (isIdle() && isOutdated(now)) {
@@ -98,6 +103,10 @@ public final class SendWindow {
     }
     delivered = mark.position;
     long elapsed = Math.max(1, now - mark.sentAt);
+    if (mark.sentAt >= flightEchoedAt) {
+      earlierRoundTrip = roundTrip;
+      flightEchoedAt = now;
+    }
     // A longer route looks like a queue, and shrinks the window until it is measured here.
     // In a large window, even the first echo can wait for later bytes. Counting that as distance
     // would enlarge the window again and again.
@@ -110,7 +119,10 @@ public final class SendWindow {
     sample = Math.max(sample, burstSample(mark, now));
     // A small sample that came back in time may only mean that there was little to send.
     if (sample >= limit || isOutdated(now)) {
-      limit = growth < 1 ? sample : Math.max(sample, limit / 2);
+      limit =
+          growth < 1
+              ? sample
+              : Math.max(sample, Math.max(limit / 2, Math.min(limit, INITIAL_BYTES)));
       measuredAt = now;
     }
   }
@@ -126,7 +138,8 @@ public final class SendWindow {
 
   /** What the link delivers in a round trip, by the fastest burst that ends at this mark. */
   private long burstSample(Mark last, long now) {
-    long distance = roundTrip;
+    // A pause of the receiver looks like a far and fast link, so two flights have to agree.
+    long distance = Math.min(roundTrip, earlierRoundTrip);
     for (Echo echo : echoes) {
       distance = Math.min(distance, echo.elapsed);
     }

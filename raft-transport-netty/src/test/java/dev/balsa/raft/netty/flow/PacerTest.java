@@ -192,6 +192,8 @@ class PacerTest implements Pacer.Output {
     megabits = 10_000;
     roundTripMs = delay;
     for (int burst = 1; burst <= 2; burst++) {
+      pacer.probe(now);
+      run(1_000);
       for (int group = 1; group <= groups; group++) {
         append(group, 1, 4 * MIB / groups);
       }
@@ -199,6 +201,22 @@ class PacerTest implements Pacer.Output {
       assertThat(received).hasSize(burst * groups);
       run(3_000);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void aPauseOfTheReceiverIsNotTakenForAFarAndFastLink(boolean isProbed) {
+    megabits = 2;
+    roundTripMs = 40;
+    if (isProbed) {
+      pacer.probe(now);
+    }
+    run(1_000);
+    append(1, 1, 4 * MIB);
+    run(1);
+    now += 500 * MS;
+    run(50);
+    assertThat(heartbeatMillis()).isLessThan(500);
   }
 
   @Test
