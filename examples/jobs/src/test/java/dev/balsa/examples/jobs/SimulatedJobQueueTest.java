@@ -11,12 +11,16 @@ import dev.balsa.raft.simulator.Chance;
 import dev.balsa.raft.simulator.ShardedService;
 import dev.balsa.raft.simulator.ShardedService.Input;
 import dev.balsa.raft.simulator.ShardedSimulation;
+import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
@@ -110,22 +114,37 @@ class SimulatedJobQueueTest {
     }
   }
 
+  private final Logger hosts = (Logger) LoggerFactory.getLogger("dev.balsa");
+  private final Level level = hosts.getLevel();
+
+  @BeforeEach
+  void silenceTheHosts() {
+    hosts.setLevel(Level.OFF);
+  }
+
+  @AfterEach
+  void restoreTheLogLevel() {
+    hosts.setLevel(level);
+  }
+
+  /** The example of docs/3-build/simulation.md. */
+  @Test
+  void noJobIsLostOrSubmittedTwice() {
+    SimulationReport report =
+        Simulation.of(new SubmitService())
+            .preset()
+            .duration(Duration.ofSeconds(10))
+            .seeds(2)
+            .check();
+
+    assertThat(report.acknowledged()).isPositive();
+    assertThat(report.reads()).isPositive();
+  }
+
   @Test
   void jobsAreTakenInOrderAndCompletedOnlyUnderTheirLease() {
     JobService service = new JobService();
-    Logger hosts = (Logger) LoggerFactory.getLogger("dev.balsa");
-    Level level = hosts.getLevel();
-    hosts.setLevel(Level.OFF);
-    try {
-      ShardedSimulation.of(service)
-          .preset()
-          .shards(1)
-          .duration(Duration.ofSeconds(4))
-          .seeds(1)
-          .check();
-    } finally {
-      hosts.setLevel(level);
-    }
+    ShardedSimulation.of(service).preset().shards(1).duration(Duration.ofSeconds(4)).seeds(1).check();
 
     assertThat(service.queue.retaken).isPositive();
     assertThat(service.queue.completed).isPositive();

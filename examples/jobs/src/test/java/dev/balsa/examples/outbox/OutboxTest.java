@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc.outbox;
+package dev.balsa.examples.outbox;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.balsa.jdbc.outbox.Relay.Receiver;
-import dev.balsa.jdbc.outbox.Stock.Add;
-import dev.balsa.jdbc.outbox.Stock.Change;
-import dev.balsa.jdbc.outbox.Stock.Command;
+import dev.balsa.examples.outbox.Relay.Receiver;
+import dev.balsa.examples.outbox.Stock.Add;
+import dev.balsa.examples.outbox.Stock.Change;
+import dev.balsa.examples.outbox.Stock.Command;
 import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.simulator.kit.LocalCluster;
 import dev.balsa.raft.simulator.kit.TestMachine;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc.outbox;
+package dev.balsa.examples.outbox;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.balsa.jdbc.outbox.Stock.Change;
-import dev.balsa.jdbc.outbox.Stock.Command;
-import dev.balsa.jdbc.outbox.Stock.Delivered;
+import dev.balsa.examples.outbox.Stock.Change;
+import dev.balsa.examples.outbox.Stock.Command;
+import dev.balsa.examples.outbox.Stock.Delivered;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RaftNodeBuilder;

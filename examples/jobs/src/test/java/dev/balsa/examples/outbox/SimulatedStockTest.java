@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.jdbc.outbox;
+package dev.balsa.examples.outbox;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
