@@ -21,7 +21,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The counter under faults; {@code docs/3-build/simulation.md} quotes this code. */
+/** The counter under faults. */
 class SimulatedCounterTest {
   @Test
   @Tag("slow")

@@ -28,6 +28,9 @@ public abstract class SqlDatabase {
   /**
    * SQLite in WAL mode. A batch needs no fsync, and checkpoints are copied while commands go on.
    *
+   * <p>A file of an earlier release is rewritten once, to drop deleted rows. If the disk lacks
+   * twice its size, the member logs a warning and keeps the old file.
+   *
    * @throws IllegalStateException if {@code org.xerial:sqlite-jdbc} is not on the class path
    */
   public static SqlDatabase sqlite() {
@@ -38,6 +41,9 @@ public abstract class SqlDatabase {
   /**
    * H2, which needs no native code. The tables are on the heap, and commands wait while a flush or
    * a checkpoint writes all of them.
+   *
+   * <p>Synonyms are refused. A member whose default locale is Turkish, Azerbaijani or Lithuanian
+   * stops at {@code UPPER} and {@code LOWER}.
    *
    * @throws IllegalStateException if {@code com.h2database:h2} is not on the class path
    */

@@ -99,7 +99,10 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   /**
    * Sets RocksDB's options. These suit many small databases in one process. An option that could
    * lose data or make replicas differ, such as a compaction filter, is ignored with a warning; with
-   * the preset it refuses the start.
+   * the preset it refuses the start. So do WAL filters, FIFO compaction, comparators, plain tables,
+   * hashed memtables, paths outside the machine's directory, in-place updates, memory-mapped
+   * writes, and options that hide corruption. A database that an earlier release wrote with a
+   * comparator, plain tables or other paths keeps them, and starts only without the preset.
    */
   protected void configure(Options options) {
     options.setWriteBufferSize(4 << 20).setAllowFAllocate(false).setKeepLogFileNum(2);

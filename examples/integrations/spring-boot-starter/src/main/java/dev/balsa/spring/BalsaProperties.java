@@ -20,6 +20,10 @@ import org.springframework.util.unit.DataSize;
 /**
  * The {@code balsa.*} properties. The parameter comments become the metadata that IDEs show.
  *
+ * <p>Durations are written as {@code 500ms}, {@code 1h30m} or {@code PT10S}. Sizes are written as
+ * {@code 64MB} or {@code 64 MiB}, and all their units are powers of 1024. Maps of members from
+ * several sources are merged, so {@code BALSA_MEMBERS_2} overrides one entry.
+ *
  * @param enabled Whether to start Balsa.
  * @param id This member's id, 1 or more. Required without balsa.pods.address.
  * @param dataDir Directory for the log and the databases. Required.

@@ -144,7 +144,12 @@ class SimulatedJobQueueTest {
   @Test
   void jobsAreTakenInOrderAndCompletedOnlyUnderTheirLease() {
     JobService service = new JobService();
-    ShardedSimulation.of(service).preset().shards(1).duration(Duration.ofSeconds(4)).seeds(1).check();
+    ShardedSimulation.of(service)
+        .preset()
+        .shards(1)
+        .duration(Duration.ofSeconds(4))
+        .seeds(1)
+        .check();
 
     assertThat(service.queue.retaken).isPositive();
     assertThat(service.queue.completed).isPositive();

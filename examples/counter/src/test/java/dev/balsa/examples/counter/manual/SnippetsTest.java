@@ -122,7 +122,7 @@ class SnippetsTest {
   private static List<Page> pages() throws IOException {
     List<Page> pages = new ArrayList<>(List.of(Page.read("README.md")));
     pages.add(Page.read("examples/ledger/README.md"));
-    pages.add(Page.read("maelstrom/workloads.md"));
+    pages.add(Page.read("maelstrom/README.md"));
     for (String folder : List.of("docs", "examples/kv/docs", "maelstrom/traceability")) {
       for (Path file : files(Page.ROOT.resolve(folder), ".md")) {
         if (!file.equals(RECIPE)) {

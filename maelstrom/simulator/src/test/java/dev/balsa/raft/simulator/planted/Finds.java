@@ -9,13 +9,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** A page's table of what the simulator made of each change: kept in a file, copied to the page. */
 final class Finds {
   private static final String HEAD = "| id | injected bug | violated property |";
   private static final String FIRST_CELL = "| ";
-  private static final String OTHERS = "Not found: ";
+  private static final String MISSED_HEAD = "| id | injected bug that was not found |";
 
   private final Path file;
   private final List<Find> finds = new ArrayList<>();
@@ -30,27 +29,27 @@ final class Finds {
 
   /** The rows of a page's table. */
   static List<Find> readTable(Path page) throws IOException {
-    List<String> lines = Files.readAllLines(page);
-    int first = firstRow(lines);
-    return lines.subList(first, end(lines, first)).stream().map(Find::parse).toList();
+    return rows(Files.readAllLines(page), HEAD).stream().map(Find::parse).toList();
   }
 
   /** Whether the page lists this change as one that the simulator does not find. */
   static boolean isListedAsMissed(Path page, PlantedChange change) throws IOException {
-    return Files.readAllLines(page).stream()
-        .anyMatch(
-            line ->
-                line.startsWith(OTHERS)
-                    && line.contains(" " + change.id() + " (" + change.story() + ")"));
+    return rows(Files.readAllLines(page), MISSED_HEAD)
+        .contains(missedRow(change.id(), change.story()));
   }
 
-  private static int firstRow(List<String> lines) {
+  private static String missedRow(String id, String bug) {
+    return FIRST_CELL + id + " | " + bug + " |";
+  }
+
+  /** A view of the rows of the table that begins with {@code head}. */
+  private static List<String> rows(List<String> lines, String head) {
     for (int i = 0; i < lines.size(); i++) {
-      if (lines.get(i).startsWith(HEAD)) {
-        return i + 2;
+      if (lines.get(i).startsWith(head)) {
+        return lines.subList(i + 2, end(lines, i + 2));
       }
     }
-    throw new IllegalStateException("there is no table that begins with " + HEAD);
+    throw new IllegalStateException("there is no table that begins with " + head);
   }
 
   private static int end(List<String> lines, int first) {
@@ -74,21 +73,18 @@ final class Finds {
     Files.write(file, finds.stream().map(Find::toString).toList());
   }
 
-  /** Writes the page's table anew, and the line that names the others; leaves the rest. */
+  /** Rewrites the page's tables of found and missed bugs, and leaves the rest. */
   void writeTable(Path page) throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(page));
-    lines.replaceAll(line -> line.startsWith(OTHERS) ? others() : line);
-    int first = firstRow(lines);
-    List<String> rows = lines.subList(first, end(lines, first));
-    rows.clear();
-    finds.stream().filter(Find::isCaught).forEach(find -> rows.add(find.pageRow()));
+    rows(lines, HEAD).clear();
+    rows(lines, MISSED_HEAD).clear();
+    for (Find find : finds) {
+      if (find.isCaught()) {
+        rows(lines, HEAD).add(find.pageRow());
+      } else {
+        rows(lines, MISSED_HEAD).add(missedRow(find.id(), find.story()));
+      }
+    }
     Files.write(page, lines);
-  }
-
-  private String others() {
-    return finds.stream()
-        .filter(find -> !find.isCaught())
-        .map(find -> find.id() + " (" + find.story() + ")")
-        .collect(Collectors.joining("; ", OTHERS, "."));
   }
 }
