@@ -51,7 +51,7 @@ final class HostGauges {
     meters.groupsMissingMembers.readFrom(running(groups, group -> missesMember(group.status())));
     meters.groupsStorageFull.readFrom(running(groups, group -> group.status().storageFull()));
     meters.groupsDiskStalled.readFrom(running(groups, group -> group.status().diskStalled()));
-    meters.groupsApplyStalled.readFrom(running(groups, group -> group.features().lag.isStalled()));
+    meters.groupsApplyStalled.readFrom(running(groups, group -> group.features().isApplyStalled()));
     meters.groupsLaggingMembers.readFrom(
         running(groups, group -> group.features().outrunsMember()));
     meters.groupsDiverged.readFrom(

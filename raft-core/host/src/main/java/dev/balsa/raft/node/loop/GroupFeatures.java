@@ -68,7 +68,7 @@ public final class GroupFeatures<R> {
   public final GroupRecovery recovery;
   public final GroupLeases leases;
   public final LeaderTerm leaderTerm;
-  public final ApplyLag lag;
+  final ApplyLag lag;
   final GroupSleep sleep;
   final GroupClients<R> clients;
   final GroupSnapshots snapshots;
@@ -237,6 +237,11 @@ public final class GroupFeatures<R> {
     return checks == null
         ? CheckControl.Findings.NONE
         : checks.findings(status.last().membership());
+  }
+
+  /** Whether the state machine is so far behind that requests time out. For any thread. */
+  public boolean isApplyStalled() {
+    return lag.isStalled();
   }
 
   /** Whether this member leads, and another cannot catch up. For any thread. */
