@@ -46,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Futures fail with a {@link RaftException}: a {@link RemoteRefusedException} if the call had no
  * effect, and otherwise an {@link OutcomeUnknownException}. Cancelling one does not stop its call.
  *
+ * <p>Calls wait while a shard has 1,024 unacknowledged commands, or a host 16 MiB of unanswered
+ * requests. The client refuses hosts with another founding id than the first that it saw.
+ *
  * <p><b>Threads.</b> Safe for any thread; share one. Futures complete on its only thread, a daemon,
  * so their callbacks must not block.
  *

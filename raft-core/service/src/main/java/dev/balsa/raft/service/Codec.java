@@ -133,6 +133,11 @@ public interface Codec<T> {
    * add and reorder subtypes and constants, rename components, and append components that are
    * marked {@link Since}. From feature level 3, a member with any other change stops itself.
    *
+   * <p>Shapes over 256 KiB or {@code maxCommandBytes} are not checked, nor is a codec that wraps a
+   * derived one. So to remove a subtype that nothing stored contains any more, first deploy {@code
+   * Codec.of(derived::write, derived::read)} to all members. A Kotlin data class needs
+   * {@code @JvmRecord}.
+   *
    * @throws IllegalArgumentException if a type is unsupported, recursive, or in a module that does
    *     not open its package; or if a component with {@code Since} is not trailing, or has no
    *     default

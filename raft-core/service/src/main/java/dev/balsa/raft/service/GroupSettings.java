@@ -9,6 +9,10 @@ import org.jspecify.annotations.NullMarked;
  * The replicated settings of a typed group. They change at a log index, so every member applies a
  * command under the same ones. Immutable.
  *
+ * <p>The leader logs a change once all members state it, so a group with data records none while a
+ * member is down. In a new group, commands wait for the settings for up to ten election timeouts,
+ * and a majority then decides. With the preset, a cluster's first group waits for every founder.
+ *
  * @param isRecorded whether the log has stated any settings, which needs feature level 3. From then
  *     on {@code apply} can {@linkplain RejectedException#of reject} a command
  * @param isStrict whether strict mode is on, which the preset asks for. It is never turned off

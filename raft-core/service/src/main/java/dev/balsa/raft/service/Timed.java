@@ -9,6 +9,9 @@ import org.jspecify.annotations.NullMarked;
  * Gives a {@link TypedMachine} the replicated time, which is the same on every member and at every
  * replay. The group needs feature level 2, and refuses commands below it.
  *
+ * <p>The time gains as much as a leader's monotonic clock runs fast. On a host from {@code
+ * RaftHost.manualBuilder}, the wall clock is {@code NanoClock.epochMillis}.
+ *
  * <p><b>Threads.</b> As the machine's {@code apply}.
  */
 @NullMarked
