@@ -118,7 +118,7 @@ class RocksReplicasTest {
       while (replica.index < end) {
         int from = (int) replica.index;
         int to = Math.min(end, from + 1 + random.nextInt(maxBatch));
-        replica.transactions().commitAbove(random.nextInt(8) * 2000);
+        replica.transactions().commitAbove(random.nextInt(8) * 2000L);
         List<Applied<String>> results = replica.applyAll(model.log.subList(from, to));
         for (int at = Math.max(1, from); at < to; at++) {
           assertThat(outcome(results.get(at - from)))

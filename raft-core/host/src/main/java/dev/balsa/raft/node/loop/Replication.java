@@ -49,6 +49,7 @@ final class Replication {
     return !(message instanceof Heartbeat notice) || notice.commit().index() <= lastIndex;
   }
 
+  @SuppressWarnings("ReferenceEquality") // the shared instance spares the comparisons below
   static boolean isPlain(Ready ready) {
     return areCommands(ready.committed())
         && (ready.extras() == Ready.Extras.NONE

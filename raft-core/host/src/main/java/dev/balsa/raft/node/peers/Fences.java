@@ -81,7 +81,7 @@ final class Fences {
     isWriteQueued.set(false);
     Set<Long> added = new TreeSet<>();
     Set<Long> removed = new TreeSet<>();
-    for (long key : unwritten.keySet()) {
+    for (long key : new TreeSet<>(unwritten.keySet())) {
       (Boolean.TRUE.equals(unwritten.remove(key)) ? added : removed).add(key);
     }
     context.directory.changeSuperseded(added, removed);

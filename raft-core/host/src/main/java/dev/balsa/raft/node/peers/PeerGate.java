@@ -52,6 +52,12 @@ public final class PeerGate implements Transport.Listener {
   /** The topic of the notice that an older copy has resumed. */
   static final int RESUMED_TOPIC = 41;
 
+  /** The topic under which a restarted member compares the end of its log with the leader's. */
+  public static final int LOG_TAIL_TOPIC = 42;
+
+  /** The topic under which hosts compare their groups' foundings. */
+  static final int FOUNDINGS_TOPIC = 43;
+
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** How much of what peers send may wait for a group; more is dropped, and sent again. */
@@ -144,7 +150,7 @@ public final class PeerGate implements Transport.Listener {
       comparisons.accept(group, query);
       return;
     }
-    if (message instanceof MemberQuery query && query.topic() == Successors.TOPIC) {
+    if (message instanceof MemberQuery query && query.topic() == FOUNDINGS_TOPIC) {
       peers.successors().onMessage(query);
       return;
     }

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Successors {
-  static final int TOPIC = 42;
   private static final int FEATURE_LEVEL = 4;
 
   /** Earlier releases read at most 1 KiB of a handshake. */
@@ -304,7 +303,9 @@ public final class Successors {
     numbers.forEach(out::putLong);
     Route route = new Route(context.identity.member(), new MemberId(peer, 0));
     context.transport.send(
-        0, new MemberQuery(route, context.nextPollId(), isAnswer, TOPIC, out.array()));
+        0,
+        new MemberQuery(
+            route, context.nextPollId(), isAnswer, PeerGate.FOUNDINGS_TOPIC, out.array()));
     context.transport.flush();
   }
 

@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.sched.Task;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -45,7 +46,7 @@ public final class LogTailCheck implements GroupPart {
   /** Below this level, {@link FirstLeaderCheck} compares one entry. */
   static final int FEATURE_LEVEL = 4;
 
-  private static final int TOPIC = 42;
+  private static final int TOPIC = PeerGate.LOG_TAIL_TOPIC;
   private static final int QUESTION_BYTES = 2 * Long.BYTES;
   private static final byte[] NEVER_WRITTEN = {1};
 
