@@ -3,6 +3,7 @@ package dev.balsa.raft.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.Heartbeat;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,6 +53,29 @@ class CommitNoticeTest {
     long index = leader.status().last().index();
     assertThat(notices).extracting(notice -> notice.commit().index()).containsExactly(index, index);
     assertThat(cluster.all()).allMatch(member -> member.status().appliedIndex() == index);
+  }
+
+  @Test
+  void aCommitIsNotAnnouncedWhileTheNextIsInFlightUnlessThatTakesAHeartbeatInterval() {
+    long first = leader.status().last().index() + 1;
+    cluster.network.intercept(
+        (message, delivery) -> {
+          if (!(message instanceof AppendEntriesResponse answer && answer.index() > first)) {
+            delivery.run();
+          }
+        });
+    CompletableFuture<Integer> committed = proposeInTurn(leader, 1);
+    leader.turn();
+    cluster.network.deliverAll();
+    cluster.all().forEach(TestMember::turn);
+    var unused = proposeInTurn(leader, 1);
+    leader.turn();
+    cluster.settle();
+
+    assertThat(committed).isCompleted();
+    assertThat(cluster.other(leader).status().appliedIndex()).isEqualTo(first - 1);
+    cluster.tick(1);
+    assertThat(cluster.other(leader).status().appliedIndex()).isEqualTo(first);
   }
 
   @Test

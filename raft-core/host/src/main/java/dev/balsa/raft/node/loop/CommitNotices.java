@@ -16,9 +16,10 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Holds a leader's heartbeats that only announce a new commit index, until the leader has applied a
  * batch. Clients are answered in between and often propose again at once. The AppendEntries for
- * those commands carries the commit index too, which saves each follower a message and a wake-up. A
- * follower that has forwarded a command or a read is notified at once, and a slow state machine
- * delays the others by a heartbeat interval at most.
+ * those commands carries the commit index too, which saves each follower a message and a wake-up.
+ * They are also held while later commands are uncommitted, whose notice will replace them. A
+ * follower that has forwarded a command or a read is notified at once, and the others after a
+ * heartbeat interval at most.
  *
  * <p><b>Threads.</b> The loop's alone.
  */

@@ -3,7 +3,6 @@ package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.model.Entry;
-import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.ForwardState;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.PeerViolation;
@@ -60,6 +59,9 @@ final class ReadyWork<R> implements LogWrite.Listener {
   /** Commands have gone to the state machine, and it has reported nothing since. */
   private boolean isApplying;
 
+  /** The last command's index until it goes to the state machine, and then 0. */
+  private long uncommitted;
+
   /** The latest Ready that went to the log worker, and the latest that is durable. */
   private long handedOver;
 
@@ -103,17 +105,29 @@ final class ReadyWork<R> implements LogWrite.Listener {
     if (ready.membership() != null) {
       peers.onMembership(group.id(), ready.membership());
     }
+    List<Entry> appended = ready.persist().entries();
+    if (!appended.isEmpty()) {
+      uncommitted = appended.get(appended.size() - 1).index();
+    }
     List<Entry> committed = ready.committed();
     if (!committed.isEmpty()) {
-      isApplying = committed.get(committed.size() - 1).type() == EntryType.NORMAL;
+      isApplying = true;
+      uncommitted = committed.get(committed.size() - 1).index() < uncommitted ? uncommitted : 0;
     }
-    isApplying &= ready.softState() == null;
-    int sent = notices.send(ready.messages(), isApplying) + maybeReleaseNotices();
+    if (!Replication.isPlain(ready)) {
+      isApplying = false;
+      uncommitted = 0;
+    }
+    int sent = notices.send(ready.messages(), mayHoldNotices()) + maybeReleaseNotices();
     return promisesNothing(ready) ? sent + send(ready.messagesAfterPersist()) : sent;
   }
 
   private int maybeReleaseNotices() {
-    return isApplying && !group.health().isClosing() ? 0 : notices.release();
+    return mayHoldNotices() && !group.health().isClosing() ? 0 : notices.release();
+  }
+
+  private boolean mayHoldNotices() {
+    return isApplying || uncommitted != 0;
   }
 
   private int send(List<Message> messages) {
