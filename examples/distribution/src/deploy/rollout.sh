@@ -61,7 +61,11 @@ while :; do
   for ((ordinal = 0; ordinal < replicas; ordinal++)); do
     pod=$name-$ordinal
     await "$pod does not exist" revision_of "$pod" >/dev/null
-    [ "$(revision_of "$pod")" != "$revision" ] || continue
+    if [ "$(revision_of "$pod")" = "$revision" ]; then
+      # A pod that is not ready may still vote, so even that one must outlast a failed replacement.
+      await "the new $pod is not ready" is_replaced "$pod"
+      continue
+    fi
     state=$(readiness "$pod")
     if [ "$state" = True ]; then ready=$pod; else sick=$pod; fi
   done
@@ -75,8 +79,5 @@ while :; do
     await "$pod keeps running, because another pod is not ready" evict "$pod"
   fi
   await "the new $pod is not ready" is_replaced "$pod"
-done
-for ((ordinal = 0; ordinal < replicas; ordinal++)); do
-  await "$name-$ordinal is not ready" is_replaced "$name-$ordinal"
 done
 echo "all $replicas pods of $name are ready at revision $revision"

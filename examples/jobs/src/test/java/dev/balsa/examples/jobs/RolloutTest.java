@@ -49,6 +49,7 @@ class RolloutTest {
     "old False;old True;old True,  False, 1, delete:jobs-0",
     "old True;old True;old True,   False, 1, evict:jobs-2",
     "new False;old True;old True,  True,  1, ''",
+    "old True;old False;new False, True,  1, ''",
     "new False;new True;new True,  True,  1, ''"
   })
   void noReadyPodIsStoppedBesideASickOne(String pods, String isReady, int status, String replaced)
