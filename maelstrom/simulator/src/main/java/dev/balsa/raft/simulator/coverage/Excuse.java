@@ -22,6 +22,8 @@ public enum Excuse {
   RESTORED_HOST_RESTARTED(
       "the simulator restarted a host that stopped after a restore or a forced recovery"),
   OUTDATED_REPLAY("an outdated host replayed a history that its shard had left"),
+  REPLACED_REPLAY("a replica applied entries of a history that a restore was replacing"),
+  REPLACED_DATABASE("a restore set aside a database that had durable writes"),
   PLACEMENT_REWRITTEN("a shard gave up a replica after a restore or a forced recovery"),
   BETWEEN_FOUNDINGS("a replica was between two foundings during a recovery"),
   REMOUNTED_LOG("a host stopped for repair or replaced its log after its volumes returned"),

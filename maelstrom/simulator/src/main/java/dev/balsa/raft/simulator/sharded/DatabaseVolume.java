@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.simulator.coverage.Excuse;
+import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.service.FileImage;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,10 +57,12 @@ final class DatabaseVolume {
   }
 
   /** What its database has made durable. That goes with the files if a restore sets them aside. */
-  long promised(long shard) {
+  long promised(long shard, Marks marks) {
     Path aside = nextSetAside.get(shard);
     if (aside != null && Files.exists(aside)) {
-      flushed.remove(shard);
+      if (flushed.remove(shard) != null) {
+        marks.on(Excuse.REPLACED_DATABASE);
+      }
       beginRestore(shard);
     }
     return flushed.getOrDefault(shard, 0L);

@@ -136,7 +136,6 @@ final class ShardChecker<S, I, R> {
   void onReplacing(long index, Founding old) {
     log.tailMap(index, false).forEach((at, entry) -> replaced.put(at, entry.hash()));
     replacedAfter = index;
-
     replacedBefore = (Founding.generationOf(Math.max(index, old.index())) + 1) << 46;
   }
 
@@ -165,6 +164,7 @@ final class ShardChecker<S, I, R> {
     }
     int hash = Arrays.hashCode(entry);
     if (at.index() > replacedAfter && at.index() < replacedBefore) {
+      world.marks().on(Excuse.REPLACED_REPLAY);
       if (replaced.computeIfAbsent(at.index(), any -> hash) != hash) {
         violated(
             Property.STATE_MACHINE_SAFETY,

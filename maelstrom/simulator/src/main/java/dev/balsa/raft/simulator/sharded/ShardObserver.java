@@ -129,7 +129,7 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
     volume.directories.put(shard, directory);
     volume.schemas.merge(shard, process.release.version(), Math::max);
     files.onFlushed(files.now(), lastCommandUpTo(index));
-    return volume.promised(shard);
+    return volume.promised(shard, process.world.marks());
   }
 
   @Override
