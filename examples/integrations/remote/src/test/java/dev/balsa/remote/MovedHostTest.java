@@ -3,6 +3,7 @@ package dev.balsa.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.netty.tls.Certificates;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -10,8 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Future;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -54,6 +57,31 @@ class MovedHostTest extends RemoteFixture {
       known.loop.submit(known::close).get();
       var unused = known.loop.parent().shutdownGracefully();
     }
+  }
+
+  /** The certificate lists 127.0.0.1 and pod-0.invalid. */
+  @Test
+  @Tag("slow")
+  void certificateIsVerifiedAgainstTheNameAndNotItsNewAddress() throws Exception {
+    TestCa ca = new TestCa(directory);
+    Certificates tls = ca.certificates("CN=host", ca);
+    RemoteServer server =
+        closing(cluster.host(1).builder().tls(tls.keyManager(), tls.trustManager()).start());
+    int tlsPort = Integer.parseInt(server.address().replaceFirst(".*:", ""));
+    Function<String, RemoteClient.Builder> to =
+        name ->
+            RemoteClient.builder(name + ":" + tlsPort).tls(tls.keyManager(), tls.trustManager());
+    Files.writeString(hosts, "127.0.0.2 pod-0.invalid\n");
+    Future<?> command;
+    try (var old = new ServerSocket(tlsPort, 50, InetAddress.getByName("127.0.0.2"))) {
+      command = client(to.apply("pod-0.invalid").timeout(Duration.ofMinutes(1))).propose(1L);
+      old.accept().close();
+    }
+    Files.writeString(hosts, "127.0.0.1 pod-0.invalid pod-1.invalid\n");
+    command.get();
+
+    assertRefused(client(to.apply("pod-1.invalid").timeout(Duration.ofSeconds(2))).propose(1L), "");
+    assertThat(cluster.host(1).machine.total).isEqualTo(1);
   }
 
   @Test

@@ -29,6 +29,7 @@ public final class TestCa {
         .ecp256()
         .subject(subject)
         .addSanIpAddress("127.0.0.1")
+        .addSanDnsName("pod-0.invalid")
         .buildIssuedBy(root);
   }
 
