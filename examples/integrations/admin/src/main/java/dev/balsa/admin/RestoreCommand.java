@@ -205,6 +205,11 @@ final class RestoreCommand extends BackupCommands.OnFile {
         return;
       }
       warnOfOmitted(backup.info());
+      if (options.floorIndex() == 0) {
+        tool.terminal.warn(
+            backup.info().describeFencing(token)
+                + ". If there was one, restore into empty directories with --min-term and --min-index");
+      }
       tool.terminal.done(
           "restored %s for host %s; start it once hosts %s are all restored"
               .formatted(BackupCommands.summary(backup.info()), id, founders.addresses().keySet()));

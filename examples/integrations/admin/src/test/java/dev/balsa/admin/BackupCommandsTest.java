@@ -289,7 +289,7 @@ class BackupCommandsTest {
     assertThat(errors).contains("leaves out shards [7]");
     String restore = "restore %s --id 1 --members 1=127.0.0.1:1 --data-dir %s";
     assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("restored");
-    assertThat(errors).contains("LOST");
+    assertThat(errors).contains("LOST", "counts as restore number 0", "--min-term");
     assertThat(run(0, restore, file, backups.resolve("new"))).startsWith("changed nothing");
   }
 }

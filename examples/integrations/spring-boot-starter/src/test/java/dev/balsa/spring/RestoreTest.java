@@ -33,7 +33,7 @@ class RestoreTest extends Applications {
 
   @Test
   void restoresOnceAndOnlyIntoAnEmptyDirectory() throws Exception {
-    Path file = directory.resolve("backup.tar");
+    Path file = directory.resolve("backup.tar.gz");
     String from = "balsa.restore-from=" + file;
     try (var old = start(OneGroup.class)) {
       add(old, "first", 5);
@@ -47,6 +47,7 @@ class RestoreTest extends Applications {
     assertRefused(OneGroup.class, "balsa.restore-from: ", target, "balsa.restore-from=" + cut);
     assertRefused(OneGroup.class, "does not exist", target, from + ".missing");
     assertRefused(WithShards.class, "needs a catalog with its shards", target, from);
+    assertRefused(OneGroup.class, "not of service", target, from, "balsa.restore.service=abc");
     assertThat(directory.resolve("new")).isEmptyDirectory();
 
     String members = "balsa.members=1=" + FreePorts.address();

@@ -3,6 +3,9 @@ package dev.balsa.raft.backup;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -13,6 +16,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record BackupInfo(String id, List<BackupPart> parts) {
+  private static final Pattern TOKEN_NUMBER = Pattern.compile("(?<!\\d)\\d{1,3}$");
+
   /** Copies the list. */
   public BackupInfo {
     parts = List.copyOf(parts);
@@ -36,6 +41,28 @@ public record BackupInfo(String id, List<BackupPart> parts) {
   /** The shards that were left out on request, ascending. A restore makes them {@code LOST}. */
   public List<Long> omitted() {
     return parts.stream().flatMap(part -> part.omitted().stream()).toList();
+  }
+
+  /**
+   * The number of a restore with this token: its last digits if they are one to three, or else 0. A
+   * higher number gives higher fencing tokens. Empty for a backup below feature level 4, which must
+   * be restored as earlier releases do.
+   */
+  public OptionalInt restoreNumber(String token) {
+    if (!source().isPermanent()) {
+      return OptionalInt.empty();
+    }
+    Matcher number = TOKEN_NUMBER.matcher(token);
+    return OptionalInt.of(number.find() ? Integer.parseInt(number.group()) : 0);
+  }
+
+  /** For the operator: which earlier fencing tokens a restore with this token may fall below. */
+  public String describeFencing(String token) {
+    OptionalInt number = restoreNumber(token);
+    return number.isEmpty()
+        ? "the backup is below feature level 4, so fencing tokens may be lower than after any restore or recovery since"
+        : "token '%s' counts as restore number %s, so fencing tokens may be lower than after a restore with that number or more, or of a newer backup"
+            .formatted(token, number.getAsInt());
   }
 
   /** The source of its first part, which names the service. */

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BackupFormatTest {
@@ -242,6 +243,16 @@ class BackupFormatTest {
     }
     packed[packed.length - 6] ^= 1;
     assertThat(refusalOf(packed).reason()).isEqualTo(Reason.CORRUPT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"restore-7, 7", "restore-2026-12-29, 29", "monday, 0", "restore-1000, 0", "'', 0"})
+  void operatorIsToldWhichNumberATokenHas(String token, int number) throws IOException {
+    BackupInfo old = Backup.verify(new ByteArrayInputStream(small()), progress -> {});
+    assertThat(old.describeFencing(token)).contains("below feature level 4");
+    BackupPart part = old.parts().get(0).withSource(new BackupPart.Source(1, 1, true));
+    assertThat(new BackupInfo(old.id(), List.of(part)).describeFencing(token))
+        .contains("restore number " + number + ",");
   }
 
   @Test

@@ -38,8 +38,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -75,8 +73,6 @@ public record ClusterRestore(
   private static final long ID_TAG = 0x0bac09;
 
   private static final int ID_HASH_BITS = 40;
-
-  private static final Pattern TOKEN_NUMBER = Pattern.compile("(?<!\\d)\\d{1,3}$");
 
   /** Eight generations of indexes: one for a restore, and seven for recoveries after it. */
   private static final long RESTORE_STRIDE = 8L << 46;
@@ -166,10 +162,11 @@ public record ClusterRestore(
       mark(log, false);
     }
     LOG.info(
-        "member {}: restored {} of service {}",
+        "member {}: restored {} of service {}; {}, unless RestoreOptions or balsa.restore set a minimum term and index",
         MemberId.text(self),
         backup,
-        backup.info().source().serviceText());
+        backup.info().source().serviceText(),
+        backup.info().describeFencing(token));
     if (!backup.info().omitted().isEmpty()) {
       LOG.warn(
           "{} leaves out shards {}, so they are LOST until each is restored or deleted",
@@ -197,9 +194,7 @@ public record ClusterRestore(
    * rises.
    */
   private long gapOf(String token) {
-    Matcher number = TOKEN_NUMBER.matcher(token);
-    long restores = number.find() ? Long.parseLong(number.group()) : 0;
-    return backup.info().source().isPermanent() ? (restores + 1) * RESTORE_STRIDE : 0;
+    return (backup.info().restoreNumber(token).orElse(-1) + 1) * RESTORE_STRIDE;
   }
 
   /**
