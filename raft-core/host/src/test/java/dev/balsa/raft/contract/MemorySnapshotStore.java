@@ -35,6 +35,7 @@ public final class MemorySnapshotStore implements SnapshotStore {
   private IOException openFailure;
   private final Set<Key> corrupt = new TreeSet<>();
   private final Set<Key> withdrawn = new HashSet<>();
+  private final List<byte[]> keptIntact = new ArrayList<>();
   private int setAside;
 
   /**
@@ -65,8 +66,10 @@ public final class MemorySnapshotStore implements SnapshotStore {
   @Override
   public synchronized boolean setAsideIntact(long group, EntryId id) {
     Key key = new Key(group, id);
-    if (finished.remove(key) != null) {
+    Finished found = finished.remove(key);
+    if (found != null) {
       setAside++;
+      keptIntact.add(found.bytes());
       withdrawn.add(key);
     }
     return isSetAside(group, id);
@@ -76,6 +79,11 @@ public final class MemorySnapshotStore implements SnapshotStore {
   public synchronized boolean isSetAside(long group, EntryId id) {
     Key key = new Key(group, id);
     return withdrawn.contains(key) && !finished.containsKey(key);
+  }
+
+  /** The payloads that were set aside intact, oldest first. */
+  public synchronized List<byte[]> keptIntact() {
+    return List.copyOf(keptIntact);
   }
 
   public synchronized int countSetAside() {

@@ -7,7 +7,6 @@ import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.OutcomeUnknownException;
-import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.DurableStateMachine;
 import java.util.List;
@@ -45,7 +44,7 @@ record ShardRestore(
           Configuration recorded = inventory.configuration();
           BackupPart part = suitablePart(id, backup);
           requireOwn(part, recorded.founding(), options);
-          Founding founding = successor(recorded, Math.max(part.index(), options.floorIndex()));
+          Founding founding = successor(id, recorded, Math.max(part.index(), options.floorIndex()));
           Runnable copy =
               () ->
                   task.then(
@@ -93,7 +92,7 @@ record ShardRestore(
       throw Catalog.invalid(
           "the backup is of service %s, not of service %016x; use another backup"
               .formatted(source.serviceText(), options.service()));
-    } else if ((isForeign && options.service() != 0)
+    } else if ((source.service() != 0 && options.service() != 0)
         || (!shard.isNone() && source.origin() == shard.id())) {
       return;
     } else if (isForeign && isCertain) {
@@ -102,8 +101,8 @@ record ShardRestore(
               .formatted(source.serviceText(), catalog.originId()));
     } else if (source.origin() != 0 && isFirst(shard)) {
       throw Catalog.invalid(
-          "the backup holds another shard that also had the id %s; use a backup from after this one was created"
-              .formatted(part.group()));
+          "the backup holds another shard that also had the id %s; use a backup from after this one was created, or confirm it with --service %s or RestoreOptions.ofService"
+              .formatted(part.group(), source.serviceText()));
     } else if (isForeign || source.service() == 0) {
       LOG.warn(
           "shard {}: cannot check that the backup (service id {}) is of this service",
@@ -141,8 +140,7 @@ record ShardRestore(
           "the unreachable hosts %s may still run shard %s; start them, or confirm that they are stopped"
               .formatted(unconfirmed, id));
     }
-    Shards.Replica<?, ?> own = replicas.get(id);
-    Founding running = own == null ? Founding.NONE : own.node().status().membership().founding();
+    Founding running = runningFounding(id);
     // The restore would stop all replicas, and then be unable to replace them.
     if (shard.phase() == Phase.CREATING
         || (!running.isNone() && !cluster.isLost(id) && !founding.supersedes(running))) {
@@ -152,6 +150,11 @@ record ShardRestore(
               + id
               + "; wait for its leader, or delete the shard and restore it then");
     }
+  }
+
+  private Founding runningFounding(long id) {
+    Shards.Replica<?, ?> own = replicas.get(id);
+    return own == null ? Founding.NONE : own.node().status().membership().founding();
   }
 
   /** A deleted shard gets as many replicas as it had: here, and on its former hosts. */
@@ -189,7 +192,7 @@ record ShardRestore(
         () -> task.then(saveState(id), done -> next.run()));
   }
 
-  /** The restore drops the log and sets the snapshot aside, so that should have the last writes. */
+  /** A current snapshot is easier to use than the log that is set aside with an older one. */
   private CompletableFuture<?> saveState(long id) {
     Shards.Replica<?, ?> own = replicas.get(id);
     return own == null
@@ -204,14 +207,16 @@ record ShardRestore(
             .part(id)
             .orElseThrow(() -> Catalog.invalid(backup + " does not hold shard " + id));
     int supported = cluster.catalog().supportedVersion();
-    if (part.featureLevel() > RaftHost.supportedFeatureLevel()
+    // Hosts can be rolled back to the catalog's level, and could not read data of a higher one.
+    int level = Math.max(part.featureLevel(), part.source().isPermanent() ? REPLACE_LEVEL : 0);
+    if (level > cluster.members().featureLevel()
         || part.applicationVersion() > Math.min(supported, cluster.node().applicationVersion())) {
       throw Catalog.invalid(
-          "the backup has feature level %s and application version %s, and this cluster has level %s and version %s; upgrade it first"
+          "the backup has feature level %s and application version %s, and this cluster has level %s and version %s; upgrade and raise it first"
               .formatted(
-                  part.featureLevel(),
+                  level,
                   part.applicationVersion(),
-                  RaftHost.supportedFeatureLevel(),
+                  cluster.members().featureLevel(),
                   cluster.node().applicationVersion()));
     }
     Shards.Replica<?, ?> own = replicas.get(id);
@@ -262,13 +267,15 @@ record ShardRestore(
     return hosts.isEmpty() ? List.of(cluster.self()) : hosts;
   }
 
-  private Founding successor(Configuration recorded, long floor) {
+  private Founding successor(long id, Configuration recorded, long floor) {
     long seed = cluster.host().self().incarnation() ^ cluster.node().clock().nanoTime();
     // The catalog has no founding for a shard that was lost before its leader could report one.
     Founding old = recorded.founding().isNone() ? new Founding(seed | 1, 1) : recorded.founding();
     // A shard that a restored cluster's backup left out has never reached that cluster's indexes.
     long highest = Math.max(recorded.id().index(), cluster.members().founding().index());
-    return old.successor(Math.max(floor, highest), seed);
+    // After several unfinished attempts, the recorded founding no longer names the replicas' one.
+    Founding replaced = cluster.catalog().restorerOf(id) != 0 ? runningFounding(id) : old;
+    return old.successor(Math.max(floor, highest), seed, replaced);
   }
 
   private CompletableFuture<?> copy(long id, Backup backup, Founding founding) {

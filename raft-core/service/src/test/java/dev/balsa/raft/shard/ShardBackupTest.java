@@ -12,6 +12,7 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftHost;
@@ -23,10 +24,12 @@ import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.LogDirectory;
 import dev.balsa.raft.spi.LogEngine;
 import dev.balsa.raft.spi.LogIdentity;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -402,6 +405,113 @@ class ShardBackupTest {
     assertThat(hosts.running.get(4L).find(8)).isEmpty();
     hosts.await(restored);
     assertRestoredOnBoth();
+    if (isHalted) {
+      // It can take no snapshot, so the write since the backup is only in its log.
+      HexFormat hex = HexFormat.of();
+      assertThat(hosts.disks.get(3L).snapshots().keptIntact())
+          .map(hex::formatHex)
+          .anyMatch(log -> log.contains(hex.formatHex(Leases.COMMANDS.encode(new Leases.Add(5)))));
+    } else {
+      assertThat(totalSetAside(3)).isEqualTo(25);
+      assertThat(totalSetAside(4)).isEqualTo(25);
+    }
+  }
+
+  private long totalSetAside(long host) throws IOException {
+    List<byte[]> kept = hosts.disks.get(host).snapshots().keptIntact();
+    Leases replaced = new Leases(1);
+    replaced.restore(new ByteArrayInputStream(kept.get(kept.size() - 1)));
+    return replaced.total;
+  }
+
+  @Test
+  @Tag("slow")
+  void replacementWaitsForASilentHostHoweverOftenItIsRepeated() throws IOException {
+    Backup backup = backUpAndWrite();
+    // A founding names only two that it supersedes, besides the first.
+    hosts.await(hosts.on(3).restore(8, backup, Set.of(), REPLACING));
+    hosts.run(5_000);
+    add(3, 8, 7);
+    RaftHost paused = hosts.running.remove(4L);
+    for (int attempt = 0; attempt < 3; attempt++) {
+      assertThat(hosts.failureOf(hosts.on(3).restore(8, backup, Set.of(), REPLACING)))
+          .hasMessageContaining("hosts [4] have not stopped");
+    }
+    hosts.running.put(4L, paused);
+    hosts.run(3_000);
+    hosts.await(hosts.on(3).restore(8, backup, Set.of(), REPLACING));
+    assertRestoredOnBoth();
+    assertThat(totalSetAside(3)).isEqualTo(27);
+  }
+
+  @Test
+  void writeThatTheRestoringHostLacksIsSetAsideByTheOldLeader() throws IOException {
+    long leader = hosts.begin().leader();
+    long lagging = leader % 3 + 1;
+    Backup backup = backUp();
+    Founding old = hosts.node(leader).status().membership().founding();
+    hosts.network.intercept(
+        (message, deliver) -> {
+          if (!message.route().founding().equals(old) || message.to() != lagging) {
+            deliver.run();
+          }
+        });
+    add(leader, SHARD, 5);
+    assertThat(hosts.await(hosts.on(lagging).replica(SHARD)).machine().total).isZero();
+    hosts.await(hosts.on(lagging).restore(SHARD, backup, Set.of(), REPLACING));
+    hosts.assertPlaced(0, List.of(1L, 2L, 3L));
+    assertThat(totalSetAside(leader)).isEqualTo(5);
+  }
+
+  @Test
+  @Tag("slow")
+  void replacementSurvivesAMoveAndARestartOfAnotherReplica() throws IOException {
+    for (int steps = 1; steps < 200; steps += 1 + steps / 2) {
+      hosts = new Hosts();
+      Backup backup = backUpAndWrite();
+      var unused = hosts.on(1).move(8, 4, 2);
+      for (int i = 0; i < steps; i++) {
+        hosts.step();
+      }
+      var restored = hosts.on(3).restore(8, backup, Set.of(), REPLACING);
+      for (int i = 0; i < steps % 16; i++) {
+        hosts.step();
+      }
+      hosts.restart(4);
+      if (hosts.failureOf(restored) != null) {
+        hosts.run(5_000);
+        hosts.await(hosts.on(3).restore(8, backup, Set.of(), REPLACING));
+      }
+      hosts.run(10_000);
+      List<Long> replicas = hosts.await(hosts.on(1).info(8)).replicas();
+      assertThat(replicas).hasSizeGreaterThan(1);
+      for (long host : replicas) {
+        assertThat(add(host, 8, 0)).as("host %s after %s steps", host, steps).isEqualTo(20);
+      }
+      assertThat(totalSetAside(3)).isEqualTo(25);
+    }
+  }
+
+  @Test
+  void belowLevel4AnOwnBackupOutlivesTheServiceIdAndANewerOneIsRefused() throws IOException {
+    Backup newer = backUpAndWrite();
+    hosts = new Hosts();
+    hosts.featureLevel = 3;
+    Backup backup = backUpAndWrite();
+    restore(backup, 1, 2, 3, 4, 5);
+    assertThat(backUp().info().source().service()).isNotEqualTo(backup.info().source().service());
+    hosts.crash(3);
+    hosts.crash(4);
+    hosts.run(6_000);
+    long host = hosts.on(1).catalog().status().leader();
+    // Hosts that are rolled back could not read it.
+    RestoreOptions named = options.ofService(newer.info().source().serviceText());
+    hosts.assertRefused(
+        hosts.on(host).restore(8, newer, Set.of(3L, 4L), named),
+        ShardException.Reason.INVALID,
+        "this cluster has level 3");
+    hosts.await(hosts.on(host).restore(8, backup, Set.of(3L, 4L)));
+    assertThat(add(host, 8, 1)).isEqualTo(21);
   }
 
   @Test
@@ -476,10 +586,11 @@ class ShardBackupTest {
   }
 
   @Test
-  void earlierShardWithTheSameIdIsRefused() throws IOException {
+  void earlierShardWithTheSameIdIsRefusedUnlessItsServiceIsNamed() throws IOException {
     hosts.begin();
     Backup before = backUp();
     hosts.await(hosts.on(1).create(8, Set.of(3L)));
+    add(3, 8, 20);
     Backup after = backUp();
     restore(before, 1, 2, 3);
     hosts.await(hosts.on(1).create(8, Set.of(3L)));
@@ -488,6 +599,10 @@ class ShardBackupTest {
         hosts.on(3).restore(8, after, Set.of(), REPLACING),
         ShardException.Reason.INVALID,
         "another shard");
+
+    String service = after.info().source().serviceText();
+    hosts.await(hosts.on(3).restore(8, after, Set.of(), REPLACING.ofService(service)));
+    assertThat(add(3, 8, 1)).isEqualTo(21);
   }
 
   @Test

@@ -37,7 +37,10 @@ public final class SetAside {
       target = path.resolveSibling(name + "." + n + SUFFIX);
     }
     files.rename(path, target);
-    String message = "a corrupt file was set aside as " + target + "; delete it after the repair";
+    String message =
+        "a corrupt or replaced file was set aside as "
+            + target
+            + "; delete it once you no longer need it";
     findings.add(new StorageFinding(StorageFinding.Kind.SET_ASIDE, 0, 0, message));
   }
 }
