@@ -28,6 +28,9 @@ public abstract class SqlDatabase {
   /**
    * SQLite in WAL mode. A batch needs no fsync, and checkpoints are copied while commands go on.
    *
+   * <p>Deleted rows are overwritten. Once 256 pages (1 MiB) are free, a commit returns them to the
+   * file system, up to 65,536 at a time.
+   *
    * <p>A file of an earlier release is rewritten once, to drop deleted rows. If the disk lacks
    * twice its size, the member logs a warning and keeps the old file.
    *

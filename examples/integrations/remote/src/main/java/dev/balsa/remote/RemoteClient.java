@@ -47,7 +47,8 @@ import org.jspecify.annotations.Nullable;
  * effect, and otherwise an {@link OutcomeUnknownException}. Cancelling one does not stop its call.
  *
  * <p>Calls wait while a shard has 1,024 unacknowledged commands, or a host 16 MiB of unanswered
- * requests. The client refuses hosts with another founding id than the first that it saw.
+ * requests. The client refuses hosts with another founding id than the first that it saw. It closes
+ * a session that has been idle for 2 s if that may hold over 4 KiB of results.
  *
  * <p><b>Threads.</b> Safe for any thread; share one. Futures complete on its only thread, a daemon,
  * so their callbacks must not block.

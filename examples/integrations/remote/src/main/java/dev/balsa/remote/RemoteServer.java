@@ -211,7 +211,9 @@ public final class RemoteServer implements AutoCloseable {
     /**
      * The memory for all clients' calls, requests and unsent responses; at least 8 * ({@link
      * #maxMessageBytes} + 1 MiB), by default a quarter of the JVM's maximum heap. One connection
-     * gets about half. What does not fit is refused with {@code OVERLOADED}.
+     * gets about half. What does not fit is refused with {@code OVERLOADED}. If a command's result
+     * does not fit, its outcome is unknown, and a retry in the same session or with the same key
+     * gets it.
      */
     public Builder memoryBytes(long bytes) {
       if (bytes < 1) {

@@ -48,6 +48,9 @@ import org.slf4j.LoggerFactory;
  * command that throws {@code RejectedException.of} leaves none of its writes. A storage error fails
  * the batch, even if {@code apply} catches it.
  *
+ * <p>RocksDB cannot open a path with a character beyond U+FFFF, such as an emoji. Balsa works
+ * around that on Linux; elsewhere the start is refused.
+ *
  * <p><b>Threads.</b> One call at a time. Read through {@code RaftNode.read} and its variants.
  *
  * @param <C> the type of the commands
@@ -117,13 +120,13 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     }
   }
 
-  /** Adds a value to the current batch. Only for {@code apply} and {@code onTime}. */
+  /** Adds a value to the current batch. Only for {@code apply}, {@code onTime} and migrations. */
   protected final void put(byte[] key, byte[] value) throws RocksDBException {
     beforeWrite(key, value);
     pending.put(prefixed(DATA, key), value.clone());
   }
 
-  /** Deletes a key, which need not exist. Only for {@code apply} and {@code onTime}. */
+  /** Deletes a key, which need not exist. Only for {@code apply}, {@code onTime} and migrations. */
   protected final void delete(byte[] key) throws RocksDBException {
     beforeWrite(key);
     pending.put(prefixed(DATA, key), null);

@@ -41,7 +41,9 @@ public interface DurableStateMachine<R extends @Nullable Object>
 
   /**
    * Makes everything that was applied so far durable. The host compacts the log only up to an index
-   * that this has reported.
+   * that this has reported. If it fails, reports an impossible index or takes over 60 election
+   * timeouts, the host counts a snapshot failure and tries again. That time limit doubles whenever
+   * it passes.
    *
    * @return completes, on any thread, with the index that is now durable in the database
    */
@@ -62,7 +64,9 @@ public interface DurableStateMachine<R extends @Nullable Object>
    * Replaces the whole state by a checkpoint of another member, and stores {@code index} with it,
    * last. Both must be durable on return. After a crash the host empties {@link
    * MachineContext#directory}, calls {@link #open} and then this again, so the files must not be
-   * changed or moved: copy them, or link those that the database never modifies.
+   * changed or moved: copy them, or link those that the database never modifies. After a {@link
+   * TransientStorageException} the host repeats the call with back-off. Any other exception but
+   * corruption fails the group, and the next start installs again.
    */
   void install(Path directory, long index) throws IOException;
 

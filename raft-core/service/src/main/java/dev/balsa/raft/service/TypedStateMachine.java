@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * An in-memory state machine with typed commands, results and state. Its snapshots include the
- * client sessions.
+ * client sessions. It cannot read the log or snapshots of an untyped state machine.
  *
  * <p><b>Threads.</b> As {@link StateMachine}: one call at a time.
  *

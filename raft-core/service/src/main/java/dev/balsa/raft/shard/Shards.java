@@ -379,7 +379,8 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
 
   /**
    * Deletes a shard <b>and its data</b>. Waits up to a request timeout for the reachable hosts; the
-   * others delete their replicas when they return.
+   * others delete their replicas when they return. Unexpected replicas of the same founding are
+   * deleted too. An unfinished adoption, and another group with the same id, keep their data.
    */
   public CompletableFuture<ShardInfo> delete(long shard) {
     return administration.delete(shard);
