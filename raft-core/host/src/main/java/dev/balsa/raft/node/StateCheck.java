@@ -9,6 +9,13 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The result of {@link RaftNode#checkState}: how the replicas compared at one log index.
  *
+ * <p>A majority is at least two voters, and more than half of each voter set. Learners are compared
+ * but do not count. A replica is not compared if it is silent for 3 election timeouts, applies
+ * nothing for 10, has not reached the index after 120, or hashes nothing for 600.
+ *
+ * <p>A host hashes one replica at a time, and each holds a view of its database until its turn has
+ * ended. SQLite's WAL grows meanwhile, so check a host's large groups one after another.
+ *
  * @param index the log index at which the replicas were hashed
  * @param replicas one for each voter and learner, by ascending id
  */
