@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * What recovering one group from a lost quorum would do. Show it to the operator, and pass it to
  * {@link RaftHost#recover} once they have confirmed its {@link #warnings}. Lists are ascending by
- * host id.
+ * host id. The source of a state machine in memory needs disk space for two snapshots.
  *
  * <p><b>Threads.</b> Immutable.
  *
