@@ -49,7 +49,6 @@ public final class Backup implements AutoCloseable {
     this.catalog = bytes.toByteArray();
     this.copy = copy;
     this.file = file;
-
     this.listener = listener;
   }
 
@@ -118,7 +117,7 @@ public final class Backup implements AutoCloseable {
       throws IOException {
     TemporaryDirectory copy = TemporaryDirectory.create(dataDirectory, /* isForCode= */ false);
     Path file = copy.path().resolve("input.tar");
-    try (Spool spool = new Spool(in, file, Files.getFileStore(copy.path()))) {
+    try (Spool spool = new Spool(in, file, Files.getFileStore(copy.path())::getUsableSpace)) {
       return new Backup(spool, file, copy, listener);
     } catch (IOException | RuntimeException e) {
       copy.close();

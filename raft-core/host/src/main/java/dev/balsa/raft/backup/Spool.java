@@ -4,7 +4,6 @@ package dev.balsa.raft.backup;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.NullMarked;
@@ -21,13 +20,17 @@ final class Spool extends InputStream {
 
   private static final int CHECK_BYTES = 1 << 20;
 
+  interface Disk {
+    long freeBytes() throws IOException;
+  }
+
   private final InputStream in;
   private final Path file;
   private final OutputStream out;
-  private final FileStore disk;
+  private final Disk disk;
   private long unchecked = CHECK_BYTES;
 
-  Spool(InputStream in, Path file, FileStore disk) throws IOException {
+  Spool(InputStream in, Path file, Disk disk) throws IOException {
     this.in = in;
     this.file = file;
     this.disk = disk;
@@ -44,7 +47,7 @@ final class Spool extends InputStream {
   public int read(byte[] bytes, int offset, int length) throws IOException {
     if (unchecked >= CHECK_BYTES) {
       unchecked = 0;
-      long free = disk.getUsableSpace();
+      long free = disk.freeBytes();
       if (free < SPARE_BYTES) {
         throw new IOException(
             "a backup from a pipe is copied to %s, whose disk has %s bytes free and must keep %s; free space, set java.io.tmpdir, or restore from a file"
