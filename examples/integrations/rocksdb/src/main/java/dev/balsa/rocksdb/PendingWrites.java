@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.rocksdb;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +35,8 @@ final class PendingWrites {
   private final NavigableMap<byte[], byte[]> writes =
       new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
 
-  /** What the current command has replaced, newest first; null between commands. */
-  private @Nullable Deque<Undo> undoLog;
+  /** What {@link #writes} held, when the latest command began, for each key written since. */
+  private final Map<byte[], byte @Nullable []> undoLog = new TreeMap<>(Arrays::compareUnsigned);
 
   private long bytes;
 
@@ -49,8 +48,8 @@ final class PendingWrites {
   /** Keeps both arrays. A null value deletes the key. */
   void put(byte[] key, byte @Nullable [] value) {
     byte[] replaced = set(key, value == null ? DELETED : value);
-    if (undoLog != null) {
-      undoLog.push(new Undo(key, replaced));
+    if (!undoLog.containsKey(key)) {
+      undoLog.put(key, replaced);
     }
   }
 
@@ -65,18 +64,14 @@ final class PendingWrites {
   }
 
   void beginCommand() {
-    undoLog = new ArrayDeque<>();
-  }
-
-  void keepCommand() {
-    undoLog = null;
+    undoLog.clear();
   }
 
   void undoCommand() {
-    if (undoLog != null) {
-      undoLog.forEach(undo -> set(undo.key, undo.replaced));
-      undoLog = null;
+    for (Map.Entry<byte[], byte @Nullable []> before : undoLog.entrySet()) {
+      set(before.getKey(), before.getValue());
     }
+    undoLog.clear();
   }
 
   /** A copy of the key's value, from here or from the database; null if there is none. */
@@ -147,7 +142,4 @@ final class PendingWrites {
       db.write(unsynced, batch);
     }
   }
-
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Undo(byte[] key, byte @Nullable [] replaced) {}
 }

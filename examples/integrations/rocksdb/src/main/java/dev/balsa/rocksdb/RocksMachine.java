@@ -165,7 +165,6 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
       throw e;
     }
     requireNoFailure();
-    pending.keepCommand();
     return result;
   }
 

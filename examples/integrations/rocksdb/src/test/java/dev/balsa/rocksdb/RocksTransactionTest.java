@@ -6,11 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.raft.service.RejectedException;
 import dev.balsa.raft.spi.TransientStorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
@@ -51,6 +53,27 @@ class RocksTransactionTest {
 
       assertThat(machine.transactions().uncommittedBytes()).isPositive();
       assertThat(machine.run("get,a;get,b;get,c;scan,")).isEqualTo("[none, 2, none, b=2]");
+    }
+  }
+
+  @Test
+  void aSubclassMayRejectACommandAfterApplyHasReturned() throws Exception {
+    ScriptMachine checking =
+        new ScriptMachine(options -> {}) {
+          @Override
+          protected String aroundCommand(Callable<String> command) throws Exception {
+            String result = super.aroundCommand(command);
+            if (get("forbidden".getBytes(UTF_8)) != null) {
+              throw RejectedException.of("invariant", "the key is forbidden");
+            }
+            return result;
+          }
+        };
+    try (ScriptMachine machine = open(checking)) {
+      apply(machine, "put,b,2");
+      apply(machine, "put,b,3;put,b,4;put,forbidden,1");
+
+      assertThat(machine.run("scan,")).isEqualTo("[a=1, b=2]");
     }
   }
 
