@@ -255,7 +255,7 @@ public final class Pacer {
 
   /** Measures the round trip of an idle link, so that it is known when a burst comes. */
   public void probe(long now) {
-    if (window.isIdle() && window.available(now) > 0) {
+    if (window.mayProbe(now)) {
       mark(now);
     }
   }

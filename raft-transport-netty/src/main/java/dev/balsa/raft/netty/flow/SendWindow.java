@@ -41,6 +41,9 @@ public final class SendWindow {
   /** Beyond this round trip the window may grow twice as much, or requests would time out. */
   private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(350);
 
+  /** A period lasts at least this and one flight of marks. It is shorter than the ping interval. */
+  private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
+
   /** Bounds the work per echo. */
   private static final int MAX_ECHOES = 64;
 
@@ -63,10 +66,11 @@ public final class SendWindow {
   /** The round-trip time without a queue of this connection's making. */
   private long roundTrip;
 
-  /** Its value before the current flight of marks, and when that flight's first echo came. */
-  private long earlierRoundTrip;
+  /** Its minimum in the current period and in the one before. */
+  private long lowestRoundTrip;
 
-  private long flightEchoedAt = Long.MIN_VALUE;
+  private long earlierRoundTrip;
+  private long periodStart = Long.MIN_VALUE;
 
   /** How many more bytes may be sent now; may be negative. */
   public long available(long now) {
@@ -83,6 +87,11 @@ public final class SendWindow {
 
   public boolean isIdle() {
     return marks.isEmpty();
+  }
+
+  /** Not before a large window has expired: the mark and its echo would keep it open. */
+  boolean mayProbe(long now) {
+    return isIdle() && available(now) > 0 && limit <= INITIAL_BYTES;
   }
 
   /** Counts sent bytes, and returns whether a mark is due. */
@@ -103,15 +112,17 @@ public final class SendWindow {
     }
     delivered = mark.position;
     long elapsed = Math.max(1, now - mark.sentAt);
-    if (mark.sentAt >= flightEchoedAt) {
-      earlierRoundTrip = roundTrip;
-      flightEchoedAt = now;
+    if (mark.sentAt >= periodStart && now >= periodStart + PERIOD_NANOS) {
+      earlierRoundTrip = lowestRoundTrip;
+      lowestRoundTrip = Long.MAX_VALUE;
+      periodStart = now;
     }
     // A longer route looks like a queue, and shrinks the window until it is measured here.
     // In a large window, even the first echo can wait for later bytes. Counting that as distance
     // would enlarge the window again and again.
     boolean hadNoQueue = mark.inFlight <= MIN_BYTES + MARK_BYTES && mark.limit <= INITIAL_BYTES;
     roundTrip = hadNoQueue ? elapsed : Math.min(roundTrip, elapsed);
+    lowestRoundTrip = Math.min(lowestRoundTrip, roundTrip);
 
     double growth = Math.min(MAX_GROWTH, (double) (roundTrip + QUEUE_NANOS) / elapsed);
     remember(new Echo(mark, elapsed));
@@ -138,8 +149,8 @@ public final class SendWindow {
 
   /** What the link delivers in a round trip, by the fastest burst that ends at this mark. */
   private long burstSample(Mark last, long now) {
-    // A pause of the receiver looks like a far and fast link, so two flights have to agree.
-    long distance = Math.min(roundTrip, earlierRoundTrip);
+    // A pause of the receiver looks like a far and fast link, so two periods have to agree.
+    long distance = Math.min(lowestRoundTrip, earlierRoundTrip);
     for (Echo echo : echoes) {
       distance = Math.min(distance, echo.elapsed);
     }

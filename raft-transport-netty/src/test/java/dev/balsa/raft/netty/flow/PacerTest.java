@@ -187,6 +187,21 @@ class PacerTest implements Pacer.Output {
   }
 
   @ParameterizedTest
+  @CsvSource({"220", "420"})
+  void aProbeDoesNotKeepTheWindowOfAnIdleLinkOpen(int probeMillis) {
+    megabits = 100;
+    roundTripMs = 300;
+    millisUntil(append(1, 20, MIB).get(19));
+    run(probeMillis);
+    pacer.probe(now);
+    run(700 - probeMillis);
+    megabits = 5;
+    append(1, 1, 4 * MIB);
+    run(1);
+    assertThat(heartbeatMillis()).isLessThan(400);
+  }
+
+  @ParameterizedTest
   @CsvSource({"50,1,4", "300,1,4", "300,16,4", "600,1,3", "600,16,3"})
   void aBurstCrossesAFarLinkInAFewRoundTrips(int delay, int groups, int roundTrips) {
     megabits = 10_000;
@@ -212,6 +227,22 @@ class PacerTest implements Pacer.Output {
       pacer.probe(now);
     }
     run(1_000);
+    append(1, 1, 4 * MIB);
+    run(1);
+    now += 500 * MS;
+    run(50);
+    assertThat(heartbeatMillis()).isLessThan(500);
+  }
+
+  @Test
+  void norAreTwoPausesInARow() {
+    megabits = 2;
+    roundTripMs = 40;
+    for (int pause : new int[] {0, 500}) {
+      pacer.probe(now);
+      now += pause * MS;
+      run(50);
+    }
     append(1, 1, 4 * MIB);
     run(1);
     now += 500 * MS;
