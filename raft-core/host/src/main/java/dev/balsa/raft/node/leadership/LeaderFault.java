@@ -11,7 +11,9 @@ enum LeaderFault {
   ODD(1, false, "a state check has named this member as odd"),
   /** Not pinned: a preferred member gets leadership back when it has caught up. */
   SLOW(2, false, "this member's state machine is behind"),
-  NO_SNAPSHOT(3, true, "a follower needs a snapshot that this member cannot make");
+  NO_SNAPSHOT(3, true, "a follower needs a snapshot that this member cannot make"),
+  /** The core transfers for this by itself, but does not check the links of its target. */
+  FULL(4, false, "this member's disk is full");
 
   /** Part of the peer protocol. */
   final byte code;

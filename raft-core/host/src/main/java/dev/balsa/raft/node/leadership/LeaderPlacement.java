@@ -49,6 +49,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
   /** For how many election timeouts a target has to keep leadership that was balanced to it. */
   private static final int PROBATION_TIMEOUTS = 32;
 
+  /** Where links cannot be probed, a target that loses its election waits 8 times as long. */
+  private static final int LOST_ELECTION_DOUBLINGS = 3;
+
   private final HostContext context;
   private final GroupHandle group;
   private final GroupCore core;
@@ -99,6 +102,14 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   private boolean hasTargetLed;
   private long probationEnd;
+
+  /** The target of this member's last transfer and its term, until a later leader is known. */
+  private long transferee;
+
+  private long transferTerm;
+
+  /** Whether this member leads again after a transfer that deposed it, and its disk is full. */
+  private boolean isFullAndReelected;
 
   public LeaderPlacement(
       HostContext context,
@@ -156,6 +167,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       followedAt = group.ticks();
       probes.clear();
     }
+    watchTransfer(status);
     // Not while they are all silent: a sleeping group would be polled until one of them returns.
     isOutranked =
         status.leader() == self
@@ -180,6 +192,26 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       place = now;
       balancer.update(this, now);
     }
+  }
+
+  /** A target that has deposed this leader and then lost would do so again. */
+  private void watchTransfer(Status status) {
+    long current = status.hardState().term();
+    if (transferee != 0 && current > transferTerm && status.leader() != 0) {
+      if (status.leader() != transferee) {
+        isFullAndReelected = isLeader;
+        backoff(faultBackoffs, transferee).onEvent(group.ticks());
+        for (int i = 0; i < LOST_ELECTION_DOUBLINGS && !probes.isAvailable(); i++) {
+          backoff(backoffs, transferee).onEvent(group.ticks());
+        }
+      }
+      transferee = 0;
+    }
+    if (isLeader) {
+      transferee = status.transferee();
+      transferTerm = current;
+    }
+    isFullAndReelected &= isLeader && status.storageFull();
   }
 
   private static IdSet silentPeers(Status status) {
@@ -233,6 +265,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
                 && (cannotServeSnapshot.getAsBoolean()
                     || cannotApply.getAsBoolean()
                     || isTooSlow()
+                    || isFullAndReelected
                     || isOdd.test(self)))
         ? nextCheck
         : NEVER;
@@ -247,7 +280,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     Status status = core.status();
     LeaderFault fault = fault();
     if (fault != null) {
-      if (streak.mayLeave(fault, status.membership().voters().size(), now)) {
+      if (streak.mayLeave(fault, status, now)) {
         transferToNext(status, fault);
       }
     } else if (isOutranked) {
@@ -265,6 +298,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     }
     if (isTooSlow()) {
       return LeaderFault.SLOW;
+    }
+    if (isFullAndReelected) {
+      return LeaderFault.FULL;
     }
     return cannotServeSnapshot.getAsBoolean() ? LeaderFault.NO_SNAPSHOT : null;
   }
@@ -304,7 +340,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     if (fault == fault()
         && mayRelieve(core.status(), peer)
         && maybeTransfer(peer, faultBackoffs, fault.isPinned, fault.cause)) {
-      streak.onLeaving(fault, group.ticks());
+      streak.onLeaving(fault, core.status().hardState().term(), group.ticks());
     }
   }
 

@@ -65,6 +65,10 @@ final class ReachProbes {
     }
   }
 
+  boolean isAvailable() {
+    return notices.isAvailable();
+  }
+
   /** When this peer was last asked without success; -1 if it was not. */
   long unconfirmedAt(long peer) {
     Probe probe = probes.get(peer);
