@@ -160,6 +160,8 @@ final class HostCalls {
     add("setForgottenLog/1", raw -> raw.setForgottenLog(TestNode.id(1, 5)));
     add("enableReplacement/0", RawNode::enableReplacement);
     add("startAsReplacement/1", raw -> raw.startAsReplacement(false));
+    add("setSuperseded/1", raw -> raw.setSuperseded(true));
+    add("setSuperseded/1", raw -> raw.setSuperseded(false));
     add("withdraw/0", RawNode::withdraw);
     add("resume/1", raw -> raw.resume(raw.status().hardState().term() + 1));
   }

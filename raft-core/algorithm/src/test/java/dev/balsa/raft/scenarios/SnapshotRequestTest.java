@@ -11,6 +11,7 @@ import dev.balsa.raft.message.AppendEntriesResponse;
 import dev.balsa.raft.message.HeartbeatResponse;
 import dev.balsa.raft.message.InstallSnapshot;
 import dev.balsa.raft.message.InstallSnapshotResponse;
+import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.Refusal.Reason;
 import dev.balsa.raft.model.SnapshotMetadata;
@@ -420,5 +421,18 @@ class SnapshotRequestTest {
     cluster.hold(message -> false);
     cluster.tickAll(3);
     assertThat(cluster.node(3).commands()).isEqualTo(cluster.node(1).commands());
+  }
+
+  @Test
+  void aPeerThatIsBeingSentASnapshotGetsNoSecondOffer() {
+    TestNode leader = TestNode.member(1, 3).terms(1, 1, 1, 1, 1, 1, 1, 1).start().becomeLeader();
+    leader.receive(leader.peer(3).accepts(2, 9)).holdFetches(true);
+    leader.receive(leader.peer(2).rejects(2, 8, id(1, 3)));
+    FetchRequest request = leader.readies().get(leader.readies().size() - 1).fetches().get(0);
+    assertThat(leader.snapshot(5)).isTrue();
+    leader.raw().onFetched(request, List.of(TestNode.entry(1, 4)));
+    assertThat(leader.settle().takeSent(InstallSnapshot.class)).hasSize(1);
+    leader.receive(leader.peer(2).wantsSnapshot(2, 1));
+    assertThat(leader.takeSent(InstallSnapshot.class)).isEmpty();
   }
 }

@@ -12,6 +12,7 @@ import dev.balsa.raft.message.RequestVoteResponse;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.FetchRequest;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -347,5 +348,18 @@ class StorageFullTest {
         .filteredOn(append -> append.to() == 2)
         .singleElement()
         .matches(append -> append.entries().get(0).type() == EntryType.CONFIGURATION);
+  }
+
+  @Test
+  void anEmptyReadForAFullPeerIsRepeated() {
+    TestNode leader = TestNode.member(1, 3).terms(1, 1, 1).start().becomeLeader();
+    leader.holdFetches(true).receive(leader.peer(2).answersBeatFull(2, 0));
+    leader.receive(leader.peer(2).rejects(2, 4, id(1, 1)));
+    assertThat(leader.fetchesUnderWay()).isOne();
+    FetchRequest request = leader.readies().get(leader.readies().size() - 1).fetches().get(0);
+    leader.sent().clear();
+    leader.raw().onFetched(request, List.of());
+    assertThat(leader.settle().takeSent(AppendEntries.class)).isEmpty();
+    assertThat(leader.fetchesUnderWay()).isEqualTo(2);
   }
 }

@@ -118,6 +118,17 @@ class DepartedTest {
   }
 
   @Test
+  void aForwardIsRecordedOnlyForTheDirectoryThatSentIt() {
+    departed.add(peer(TestNode.memberId(2)));
+    departed.add(peer(TestNode.memberId(3)));
+    RequestId request = new RequestId(3, 7);
+    assertThat(departed.maybeAddForward(new MemberId(2, 2002), request)).isFalse();
+    assertThat(departed.maybeAddForward(TestNode.memberId(2), request)).isTrue();
+    assertThat(departed.maybeAddForward(TestNode.memberId(2), request)).isFalse();
+    assertThat(departed.maybeAddForward(TestNode.memberId(3), request)).isTrue();
+  }
+
+  @Test
   void theDirectoryIsTheOneNamedElseTheOneThatWasHeard() {
     departed.add(peer(TestNode.memberId(2)));
     assertThat(departed.incarnationOf(2)).isEqualTo(1002);

@@ -32,6 +32,15 @@ class ProgressTest {
   }
 
   @Test
+  void aFullDiskDoesNotEndASnapshotTransfer() {
+    peer.becomeSnapshot(20, 0);
+    peer.onBecameFull(30);
+    peer.onHeartbeatAnswered();
+    assertThat(peer.state()).isEqualTo(ProgressState.SNAPSHOT);
+    assertThat(peer.pendingSnapshot()).isEqualTo(20);
+  }
+
+  @Test
   void replicationPipelinesUpToItsWindow() {
     replicateFrom(10);
     peer.onAppendSent(12, 100);
