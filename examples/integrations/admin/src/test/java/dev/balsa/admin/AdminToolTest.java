@@ -313,6 +313,7 @@ class AdminToolTest {
     TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
     TestCluster.await(() -> halted.node.haltedEntry().isPresent());
 
+    fails(1, "remove 3 --yes", "member 2 would remain although it is halted");
     run(0, "replace 2 --yes");
 
     assertThat(halted.node.read(() -> halted.machine.total).get()).isEqualTo(5);

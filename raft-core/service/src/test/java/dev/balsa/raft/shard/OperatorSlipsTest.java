@@ -4,9 +4,11 @@ package dev.balsa.raft.shard;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.shard.ShardException.Reason;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Calls that would trade a healthy replica for an unhealthy one, or name a wrong address. */
@@ -28,6 +30,36 @@ class OperatorSlipsTest {
     hosts.assertRefused(hosts.on(2).move(SHARD, 3, 4), Reason.NO_QUORUM, detail);
     hosts.await(hosts.on(2).move(SHARD, 1, 4));
     hosts.assertPlaced(1, List.of(2L, 3L, 4L));
+  }
+
+  @Test
+  void aHaltedReplicaCountsBelowFeatureLevelThree() {
+    Hosts older = new Hosts();
+    older.featureLevel = 2;
+    older.begin();
+    LongStream.rangeClosed(1, 4)
+        .forEach(
+            id -> {
+              older.featureLevel = RaftHost.supportedFeatureLevel();
+              older.deploy(id, 1);
+            });
+    assertThat(older.node(1).status().membership().featureLevel()).isEqualTo(2);
+    older.await(older.on(1).replica(SHARD)).machine().isBroken = true;
+    var unused = older.on(2).client(SHARD).propose(new Leases.Add(1));
+    older.run(3_000);
+    older.assertRefused(older.on(2).move(SHARD, 3, 4), Reason.NO_QUORUM, "host 1: ");
+  }
+
+  @Test
+  void aFullDiskKeepsTheOtherReplicasAndCatalogVoters() {
+    hosts.disks.get(3L).fillUp();
+    hosts.await(hosts.on(2).create(8, Set.of(4L)));
+    hosts.propose(2, new Leases.Add(1));
+    hosts.run(3_000);
+    String detail = "host 3: its disk is full";
+    hosts.assertRefused(hosts.on(2).resize(SHARD, Set.of(2L, 3L)), Reason.NO_QUORUM, detail);
+    hosts.assertRefused(hosts.on(2).setCatalogVoters(Set.of(2L, 3L)), Reason.NO_QUORUM, detail);
+    hosts.await(hosts.on(2).setCatalogVoters(Set.of(1L, 2L, 4L)));
   }
 
   @Test

@@ -142,8 +142,12 @@ public final class ApplyLag implements GroupPart {
 
   /** Whether clients would have to wait if this member became leader now. */
   public boolean isBehind() {
-    return ticks() > electionTicks / 2
-        || status.appliedIndex() < Math.max(replayEnd, status.snapshotIndex());
+    return ticks() > electionTicks / 2 || isReplaying();
+  }
+
+  /** Whether the state machine has yet to reach a state that this replica has had or received. */
+  public boolean isReplaying() {
+    return status.appliedIndex() < Math.max(replayEnd, status.snapshotIndex());
   }
 
   /** Whether the lag is so long that requests time out. For any thread. */

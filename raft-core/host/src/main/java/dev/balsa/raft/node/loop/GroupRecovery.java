@@ -104,9 +104,11 @@ public final class GroupRecovery implements GroupPart {
     return odd.isSelfOdd();
   }
 
-  /** Whether its disk is full or stalled, or its state machine is far behind. */
+  /** Whether its disk is full or stalled, or its state machine is stopped or far behind. */
   public boolean isImpaired() {
-    return status().storageFull() || status().diskStalled() || lag.isBehind() || !hasState();
+    // The short lag of a busy replica does not count: overload is a reason to move shards.
+    boolean isBehind = !lag.isApplying() || lag.isReplaying() || lag.isStalled();
+    return isBehind || status().storageFull() || status().diskStalled();
   }
 
   /** Whether it has stopped at an entry that it cannot apply. */
