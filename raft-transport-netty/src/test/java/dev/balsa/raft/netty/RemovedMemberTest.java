@@ -13,7 +13,10 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.Metric;
+import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -34,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,7 +63,8 @@ class RemovedMemberTest {
   private TestAuthority authority;
   private long probeEpoch = 100;
 
-  private record Host(HostThreads threads, NettyTransport transport, List<RaftNode<Long>> nodes) {
+  private record Host(
+      RaftHost host, HostThreads threads, NettyTransport transport, List<RaftNode<Long>> nodes) {
     RaftNode<Long> group(long id) {
       return nodes.get((int) id - 1);
     }
@@ -142,7 +147,7 @@ class RemovedMemberTest {
               : host.join(group, new Machine(), founder));
     }
     host.start();
-    hosts.put(id, new Host(HostThreads.start(host, "member-" + id), transport, nodes));
+    hosts.put(id, new Host(host, HostThreads.start(host, "member-" + id), transport, nodes));
   }
 
   private void stop(long id) {
@@ -288,5 +293,58 @@ class RemovedMemberTest {
     start(1);
     assertThat(await(hears.refused))
         .isEqualTo(RecordingListener.Refused.of(2, HandshakeRefusal.NOT_ALLOWED));
+  }
+
+  @Test
+  @Tag("slow")
+  void anIdleMajorityThatWasRemovedAfterARecoveryStopsAtTheFirstContact() throws Exception {
+    change(2, MembershipChange.none().promote(2));
+    change(2, MembershipChange.none().promote(3));
+    awaitCaughtUp(2, 2);
+    awaitCaughtUp(2, 3);
+    stop(2);
+    stop(3);
+    eventually(() -> leader(2).status().leader() == 0);
+    RaftHost survivor = hosts.get(1L).host();
+    survivor.recover(survivor.planRecovery(2, 0).get()).get();
+    for (long group : GROUPS) {
+      for (long id = 2; id <= 3; id++) {
+        if (leader(group).status().membership().contains(id)) {
+          change(group, MembershipChange.none().remove(id));
+        }
+      }
+    }
+    stop(1);
+
+    start(2);
+    start(3);
+    eventually(() -> sleepingGroups(2) > 0 && sleepingGroups(3) > 0);
+    start(1);
+    for (long id = 2; id <= 3; id++) {
+      RaftNode<Long> old = hosts.get(id).group(2);
+      eventually(() -> old.status().foundingConflict().startsWith("this replica is superseded"));
+      eventually(() -> old.status().leader() == 0);
+      assertThat(hosts.get(id).group(1).status().foundingConflict()).isEmpty();
+    }
+    assertThat(leader(2).status().foundingConflict()).contains("holds a superseded replica");
+  }
+
+  private long sleepingGroups(long id) {
+    long[] count = {0};
+    MetricVisitor visitor =
+        new MetricVisitor() {
+          @Override
+          public void gauge(Metric metric, LongSupplier value) {
+            count[0] += metric.name().equals("groups_sleeping") ? value.getAsLong() : 0;
+          }
+
+          @Override
+          public void counter(Metric metric, LongSupplier value) {}
+
+          @Override
+          public void histogram(Metric metric, HostMetrics.Histogram values) {}
+        };
+    hosts.get(id).host().metrics().visit(visitor);
+    return count[0];
   }
 }

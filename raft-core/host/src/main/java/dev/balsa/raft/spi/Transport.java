@@ -431,7 +431,7 @@ public interface Transport extends AutoCloseable {
    * @param isRecovered for {@link HandshakeRefusal#WRONG_CLUSTER}: whether an offline recovery made
    *     the refusing member's cluster out of the peer's
    * @param foundings at most 16,384 numbers that let a superseded peer stop, which a transport
-   *     carries unchanged; empty unless the handshake had {@linkplain Listener#foundings some}
+   *     carries unchanged; at most 50 unless the handshake had {@linkplain Listener#foundings some}
    */
   record RefusedHandshake(
       HandshakeRefusal reason,

@@ -313,7 +313,11 @@ public final class PeerGate implements Transport.Listener {
     if (theirs.isEmpty() || handshake.clusterId() != context.identity.clusterId()) {
       return refused;
     }
-    peers.successors().onNotes(handshake.from().id(), theirs, refused != null);
+    // The caller may be a copy on which a recovery was rehearsed. If the member answers at its own
+    // address, only what it says over that connection counts.
+    if (!context.transport.isReachable(handshake.from().id())) {
+      peers.successors().onNotes(handshake.from().id(), theirs, refused != null);
+    }
     return refused == null ? null : refused.withFoundings(peers.successors().refusal(theirs));
   }
 
@@ -465,11 +469,11 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public RefusedHandshake refusalOfCluster(long clusterId) {
-    if (formerClusterIds.contains(clusterId)) {
-      peers.successors().onFormerCluster();
+    if (!formerClusterIds.contains(clusterId)) {
+      return RefusedHandshake.of(HandshakeRefusal.WRONG_CLUSTER);
     }
-    return new RefusedHandshake(
-        HandshakeRefusal.WRONG_CLUSTER, 0, 0, false, formerClusterIds.contains(clusterId));
+    List<Long> foundings = peers.successors().onFormerCluster();
+    return new RefusedHandshake(HandshakeRefusal.WRONG_CLUSTER, 0, 0, false, true, foundings);
   }
 
   @Override
@@ -490,9 +494,10 @@ public final class PeerGate implements Transport.Listener {
   @Override
   public void onRefused(long peer, RefusedHandshake refused) {
     // The refusal alone proves nothing: the peer may be the outdated side.
-    peers.successors().onNotes(peer, refused.foundings(), true);
     if (refused.isRecovered()) {
-      peers.successors().onRecoveredOffline(peer);
+      peers.successors().onRecoveredOffline(peer, refused.foundings());
+    } else {
+      peers.successors().onNotes(peer, refused.foundings(), true);
     }
     Runnable decision = () -> ownRefusals.onRefused(peer, refused);
     if (ownRefusals.mayBeFinding(refused.reason())) {

@@ -238,35 +238,54 @@ public final class Successors {
     if ((isOutside && own != null && own.ends(theirs.founding()))
         || (isRefused && record != null && record.ends(theirs.founding()))
         || (record != null && record.excludes(theirs.founding()))) {
-      report(
-          group == null ? CATALOG_GROUP : group.id(),
-          "member %s holds a superseded replica of group %s (founding %s)"
-              .formatted(MemberId.text(peer), theirs.group(), theirs.founding()));
+      String finding =
+          "member %s holds a superseded replica of group %s (founding %s). It stops serving unless it runs an earlier release; writes that it has acknowledged since are not in the current group. Shut that host down, or delete its replica"
+              .formatted(MemberId.text(peer), theirs.group(), theirs.founding());
+      peers.conflicts().report(group == null ? CATALOG_GROUP : group.id(), finding, false);
     }
   }
 
-  private void report(long group, String finding) {
-    String remedy =
-        ". It stops serving unless it runs an earlier release; writes that it has acknowledged"
-            + " since are not in the current group. Shut that host down, or delete its replica";
-    peers.conflicts().report(group, finding + remedy, false);
-  }
-
-  /** The peer's cluster was made out of this one by an offline recovery. */
-  void onRecoveredOffline(long peer) {
-    for (PeerGroup group : groups.all()) {
-      FoundingNote own = replica(group.id());
-      if (own != null && !group.isOut() && group.membership().contains(peer)) {
-        fence(own, "member " + MemberId.text(peer) + " was recovered offline");
+  /** What answers at the peer's address is in a cluster that was made out of this one offline. */
+  void onRecoveredOffline(long peer, List<Long> numbers) {
+    // A forced copy of another member may listen there, for example on a staging host.
+    if (numbers.size() < 2 || numbers.get(0) != peer) {
+      return;
+    }
+    MemberId forced = new MemberId(peer, numbers.get(1));
+    if (isFoundedAgain(FoundingNote.decode(numbers.subList(2, numbers.size())))) {
+      for (PeerGroup group : groups.all()) {
+        FoundingNote own = replica(group.id());
+        if (own != null && !group.isOut() && group.membership().binds(forced)) {
+          fence(own, "member " + MemberId.text(peer) + " was forced into a new cluster");
+        }
       }
     }
   }
 
-  /** A member of the cluster that this one was made out of has tried to connect. */
-  void onFormerCluster() {
+  /** Setting addresses also changes the cluster id, but keeps the foundings and ends nothing. */
+  private boolean isFoundedAgain(List<FoundingNote> theirs) {
+    for (FoundingNote note : theirs) {
+      FoundingNote own = replica(note.group());
+      if (own != null) {
+        return own.founding().id() != note.founding().id();
+      }
+    }
+    return false;
+  }
+
+  /**
+   * A member of the cluster that this one was made out of has tried to connect. Returns the numbers
+   * for its refusal: this member's id and incarnation, and its notes.
+   */
+  List<Long> onFormerCluster() {
+    String finding =
+        "a member of the former cluster holds a superseded replica. After a forced recovery, shut"
+            + " that host down; after 'wal set-addresses', give it the same addresses";
     groups.ids().stream()
         .max(Long::compare)
-        .ifPresent(id -> report(id, "a member of the former cluster holds a superseded replica"));
+        .ifPresent(id -> peers.conflicts().report(id, finding, false));
+    MemberId self = context.identity.member();
+    return Stream.concat(Stream.of(self.id(), self.incarnation()), greeting().stream()).toList();
   }
 
   // ---------------------------------------------------------------- connected peers

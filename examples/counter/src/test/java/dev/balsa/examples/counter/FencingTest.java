@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Member;
+import dev.balsa.raft.model.MembershipChange;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which recovered directories stop a quorum and which do not, with the real WAL and sockets. */
+@Tag("slow")
+@Timeout(120)
+class FencingTest {
+  @TempDir Path root;
+  private final List<Server> started = new ArrayList<>();
+  private Members members;
+
+  private record Server(RaftHost host, NettyTransport transport, RaftNode<Long> node) {
+    boolean isFenced() {
+      return node.status().foundingConflict().startsWith("this replica is superseded");
+    }
+
+    void awaitWrite() {
+      await(() -> node.propose(Counter.add(1)).exceptionally(failure -> null).join() != null);
+    }
+
+    /** Waits until three more attempts to connect have failed. */
+    void awaitRefusalsBy(long peer) {
+      long before = failedConnects(peer);
+      await(() -> failedConnects(peer) > before + 2);
+    }
+
+    private long failedConnects(long peer) {
+      return transport.metrics().peers().stream()
+          .filter(each -> each.id() == peer)
+          .mapToLong(each -> each.failedConnects())
+          .sum();
+    }
+  }
+
+  @BeforeEach
+  void foundAndStop() throws IOException {
+    members =
+        Members.of(
+            "1=" + FreePorts.address(), "2=" + FreePorts.address(), "3=" + FreePorts.address());
+    for (long id = 1; id <= 3; id++) {
+      start(id);
+    }
+    for (Server server : started) {
+      await(() -> server.node.status().membership().featureLevel() >= 3);
+      server.awaitWrite();
+    }
+    stopAll();
+  }
+
+  @AfterEach
+  void stopAll() {
+    started.forEach(server -> server.host.close());
+    started.clear();
+  }
+
+  private String address(long id) {
+    return members.addresses().get(id);
+  }
+
+  private Server start(long id) throws IOException {
+    return start(id, "m" + id, address(id));
+  }
+
+  private Server start(long id, String directory, String address) throws IOException {
+    NettyTransport transport =
+        NettyTransport.builder()
+            .bind(address)
+            .options(options -> options.reconnect(Duration.ofMillis(20), Duration.ofMillis(100)))
+            .build();
+    RaftHost host =
+        RaftHost.builder()
+            .self(id)
+            .storage(Wal.in(WalConfig.of(root.resolve(directory)).withSegmentBytes(1 << 20)))
+            .transport(transport)
+            .preset()
+            .options(options -> options.tick(Duration.ofMillis(30)))
+            .bootstrap(members)
+            .start();
+    Server server = new Server(host, transport, host.group(1, new Counter()));
+    started.add(server);
+    return server;
+  }
+
+  private static void await(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      assertThat(Thread.currentThread().isInterrupted()).as("timed out").isFalse();
+      LockSupport.parkNanos(10_000_000);
+    }
+  }
+
+  private OfflineRecovery offline(String directory) {
+    return OfflineRecovery.of(root.resolve(directory));
+  }
+
+  private void copy(String from, String to) throws IOException {
+    try (Stream<Path> files = Files.walk(root.resolve(from))) {
+      for (Path file : files.toList()) {
+        Files.copy(file, root.resolve(to).resolve(root.resolve(from).relativize(file)));
+      }
+    }
+  }
+
+  private static void assertServes(Server... servers) {
+    for (Server server : servers) {
+      assertThat(server.isFenced()).isFalse();
+      server.awaitWrite();
+    }
+  }
+
+  @Test
+  void aForcedMemberStopsTheOthersUntilTheyAreReinstated() throws IOException {
+    offline("m3").forceMembership();
+    Server one = start(1);
+    Server two = start(2);
+    assertServes(one, two);
+    Server forced = start(3);
+    await(() -> one.isFenced() && two.isFenced() && one.node.status().leader() == 0);
+    assertServes(forced);
+    assertThat(forced.node.status().foundingConflict()).contains("holds a superseded replica");
+    stopAll();
+
+    assertThat(start(1).isFenced()).isTrue();
+    stopAll();
+    offline("m1").reinstate();
+    offline("m2").reinstate();
+    assertServes(start(1), start(2));
+  }
+
+  @Test
+  void aForcedCopyAtTheAddressOfAnotherMemberStopsNobody() throws IOException {
+    copy("m1", "staging");
+    offline("staging").forceMembership(Members.of("1=" + address(3)));
+    start(1, "staging", address(3)).awaitWrite();
+    Server one = start(1);
+    Server two = start(2);
+    one.awaitRefusalsBy(3);
+    assertServes(one, two);
+  }
+
+  @Test
+  void addingAForcedFormerMemberStopsNobody() throws IOException {
+    Server one = start(1);
+    Server two = start(2);
+    change(one, MembershipChange.none().remove(3));
+    stopAll();
+    offline("m3").forceMembership();
+
+    one = start(1);
+    two = start(2);
+    start(3).awaitWrite();
+    change(one, MembershipChange.none().addLearner(Member.of(3, address(3))));
+    one.awaitRefusalsBy(3);
+    assertServes(one, two);
+  }
+
+  private static void change(Server server, MembershipChange change) {
+    await(
+        () ->
+            server.node.requestMembershipChange(change).exceptionally(failure -> null).join()
+                != null);
+  }
+
+  @Test
+  void aMemberWithNewAddressesStopsNobody() throws IOException {
+    offline("m3")
+        .setAddresses(Members.of("1=" + FreePorts.address(), "2=" + address(2), "3=" + address(3)));
+    start(3);
+    Server one = start(1);
+    Server two = start(2);
+    one.awaitRefusalsBy(3);
+    assertServes(one, two);
+  }
+
+  @Test
+  void aCopyOnWhichARecoveryWasRehearsedStopsNobody() throws IOException {
+    copy("m3", "rehearsal");
+    String elsewhere = FreePorts.address();
+    RaftHost isolated = start(3, "rehearsal", elsewhere).host;
+    isolated.recover(isolated.planRecovery(1, 0).join()).join();
+    stopAll();
+
+    Server[] servers = {start(1), start(2), start(3)};
+    assertServes(servers);
+    await(() -> servers[0].host.isReachable(3) && servers[1].host.isReachable(3));
+    RaftHost copy = start(3, "rehearsal", elsewhere).host;
+    await(() -> copy.terminated().isDone());
+    assertServes(servers);
+  }
+}
