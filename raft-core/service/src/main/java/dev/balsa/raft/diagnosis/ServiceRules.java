@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
-/** Sorts the reports by group, and finds the problems of whole hosts. Used once, by one thread. */
+/**
+ * Sorts the reports by group, applies the rules to each, and finds the problems of whole hosts.
+ * Used once, by one thread.
+ */
 @NullMarked
 final class ServiceRules {
   final List<Problem> found = new ArrayList<>();
@@ -64,14 +67,14 @@ final class ServiceRules {
   List<Problem> problems(Collection<Long> silentHosts) {
     if (isSharded()) {
       readCatalog(
-          new GroupRules(this, Shards.CATALOG_GROUP, replicasOf(Shards.CATALOG_GROUP), null));
+          new GroupView(this, Shards.CATALOG_GROUP, replicasOf(Shards.CATALOG_GROUP), null));
     }
-    List<GroupRules> all = new ArrayList<>();
+    List<GroupView> all = new ArrayList<>();
     groups.forEach(
         (id, replicas) -> {
           // Without its row, the shard is newer than every copy of the catalog that has answered.
           if (!isSharded() || id >= Shards.CATALOG_GROUP || shards.containsKey(id)) {
-            all.add(new GroupRules(this, id, replicas, shards.get(id)));
+            all.add(new GroupView(this, id, replicas, shards.get(id)));
           }
         });
     if (!isSharded()) {
@@ -80,13 +83,46 @@ final class ServiceRules {
     if (hosts.isEmpty()) {
       hosts.addAll(silentHosts);
     }
-    all.forEach(GroupRules::diagnose);
+    all.forEach(this::diagnose);
     findDownHosts(all);
     findUnreachableHosts(all);
     return found;
   }
 
-  private void readCatalog(GroupRules catalog) {
+  /** Stops at a cause that explains what the later rules would find. */
+  private void diagnose(GroupView group) {
+    HistoryRules history = new HistoryRules(this, group);
+    QuorumRules quorum = new QuorumRules(this, group);
+    ReplicaRules replicas = new ReplicaRules(this, group);
+    PlacementRules placement = new PlacementRules(this, group);
+    ShardReport shard = group.shard;
+    history.findOldCopies();
+    history.findUnseenRivals();
+    if (shard != null && !shard.isLive()) {
+      placement.findUnexpectedReplicas(shard);
+      return;
+    } else if (history.findTwoFoundings() || history.findLostWrites()) {
+      return;
+    }
+    replicas.findLocalFaults();
+    if (quorum.findLostShard() || quorum.findNoQuorum() || replicas.findHalt()) {
+      return;
+    }
+    replicas.findRepairs();
+    replicas.findDifference();
+    placement.findStrangers();
+    group.report(ProblemKind.SESSION_TABLE_FULL, Action.SET_SESSION_LIMITS);
+    quorum.findElection();
+    if (group.hasLeader() && hasCatalogLeader) {
+      placement.findTooFewReplicas();
+      if (shard != null) {
+        placement.findUnfinishedWork(shard);
+        placement.findUnexpectedReplicas(shard);
+      }
+    }
+  }
+
+  private void readCatalog(GroupView catalog) {
     hosts.addAll(catalog.members());
     hasCatalogLeader = catalog.hasLeader();
     catalog.current.stream()
@@ -100,7 +136,7 @@ final class ServiceRules {
     shards.keySet().forEach(this::replicasOf);
   }
 
-  private void findDownHosts(List<GroupRules> all) {
+  private void findDownHosts(List<GroupView> all) {
     Set<Long> down = new TreeSet<>(hosts.stream().filter(this::isDown).toList());
     found.stream()
         .filter(problem -> problem.next().action() == Action.START_HOSTS)
@@ -109,7 +145,7 @@ final class ServiceRules {
       add(ProblemKind.NO_QUORUM, down, "no host has answered", Action.START_HOSTS, List.of());
     } else if (!down.isEmpty()) {
       List<Step> retire = new ArrayList<>();
-      all.forEach(group -> retire.addAll(group.stepsToLeave(down)));
+      all.forEach(group -> retire.addAll(new PlacementRules(this, group).stepsToLeave(down)));
       for (long host : down) {
         if (shards.values().stream().anyMatch(shard -> shard.isOn(host))) {
           retire.add(new Step(Action.DRAIN, List.of(), List.of(host), 0, ""));
@@ -120,7 +156,7 @@ final class ServiceRules {
     }
   }
 
-  private void findUnreachableHosts(List<GroupRules> all) {
+  private void findUnreachableHosts(List<GroupView> all) {
     Set<Long> cutOff = new TreeSet<>();
     all.forEach(group -> cutOff.addAll(group.cutOff()));
     hosts.stream().filter(id -> !reports.containsKey(id) && !isDown(id)).forEach(cutOff::add);

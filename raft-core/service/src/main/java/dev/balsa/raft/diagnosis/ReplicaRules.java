@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.diagnosis;
+
+import static dev.balsa.raft.diagnosis.ProblemKind.APPLY_STALLED;
+import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FAILING;
+import static dev.balsa.raft.diagnosis.ProblemKind.DISK_FULL;
+import static dev.balsa.raft.diagnosis.ProblemKind.GROUP_HALTED;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPAIRING;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPAIR_BLOCKED;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPLICAS_DIFFER;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_HALTED;
+
+import dev.balsa.raft.diagnosis.Step.Action;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** Finds the faults of one group's single replicas. */
+@NullMarked
+record ReplicaRules(ServiceRules service, GroupView group) {
+  private static final String SET_ASIDE = "what only its state holds is set aside, and not served";
+
+  void findLocalFaults() {
+    group.report(DISK_FULL, Action.FREE_SPACE);
+    if (group.hosts(each -> each.has(DISK_FULL)).isEmpty()) {
+      group.report(DISK_FAILING, Action.CHECK_DISK);
+    }
+    for (ReplicaReport each : group.current) {
+      List<Long> host = List.of(each.host());
+      if (each.has(REPLICA_FAILED)) {
+        addRestart(REPLICA_FAILED, each);
+      } else if (each.has(APPLY_STALLED) && !each.has(DISK_FAILING) && !each.has(DISK_FULL)) {
+        group.add(
+            APPLY_STALLED,
+            host,
+            "",
+            group.step(Action.WAIT, host),
+            group.step(Action.RESTART_HOSTS, host));
+      }
+    }
+  }
+
+  boolean findHalt() {
+    List<ReplicaReport> halted =
+        group.current.stream()
+            .filter(each -> each.has(GROUP_HALTED) || each.has(REPLICA_HALTED))
+            .toList();
+    long index = halted.stream().mapToLong(ReplicaReport::haltedAt).max().orElse(0);
+    boolean isGroup =
+        index != 0 && group.current.stream().noneMatch(each -> each.applied() >= index);
+    if (!isGroup) {
+      halted.forEach(each -> addRestart(REPLICA_HALTED, each));
+      return false;
+    }
+    List<Long> on = halted.stream().map(ReplicaReport::host).toList();
+    List<Long> without = group.members().stream().filter(service::isDown).sorted().toList();
+    String loss = "the command at index " + index + " never takes effect";
+    Step skip = new Step(Action.SKIP, List.of(group.id), without, index, loss);
+    group.add(GROUP_HALTED, on, "at index " + index, group.step(Action.DEPLOY_FIX, on), skip);
+    return true;
+  }
+
+  void findRepairs() {
+    List<Long> down = group.members().stream().filter(service::isDown).sorted().toList();
+    for (ReplicaReport each : group.current) {
+      List<Long> host = List.of(each.host());
+      // With a quorum it ends once a leader reaches the replica, unless a peer has the only copy.
+      if (each.has(REPAIR_BLOCKED) && !down.isEmpty() && !group.hasLeader()) {
+        group.add(
+            REPAIR_BLOCKED,
+            down,
+            each.detail(REPAIR_BLOCKED),
+            group.step(Action.START_HOSTS, down),
+            group.lastResorts());
+      } else if (each.has(REPAIR_BLOCKED) && group.members().contains(each.host())) {
+        Step giveUp =
+            service.isSharded()
+                ? group.recoverFrom(group.latest)
+                : group.step(Action.EMPTY_HOSTS, host);
+        String loss = "writes that only host " + each.host() + " has are lost";
+        Step[] otherwise =
+            group.hasLeader() ? new Step[] {giveUp.losing(loss)} : group.lastResorts();
+        group.add(
+            REPAIR_BLOCKED,
+            host,
+            each.detail(REPAIR_BLOCKED),
+            group.step(Action.WAIT, host),
+            otherwise);
+      }
+    }
+    group.report(REPAIRING, Action.WAIT);
+  }
+
+  void findDifference() {
+    List<Long> differing = group.hosts(each -> each.has(REPLICAS_DIFFER) && each.hasState());
+    if (differing.isEmpty() || !group.hasLeader()) {
+      return;
+    }
+    boolean isDecided = !group.latest.odd().isEmpty();
+    List<Step> replace = new ArrayList<>();
+    differing.stream()
+        .filter(host -> isDecided || host != group.latest.host())
+        .forEach(host -> replace.add(group.step(Action.REPLACE, List.of(host)).losing(SET_ASIDE)));
+    Step check = group.step(Action.CHECK, List.of());
+    replace.add(check);
+    String detail =
+        "find the cause first: " + (isDecided ? "the minority may be right" : "no majority agrees");
+    service.found.add(
+        new Problem(
+            REPLICAS_DIFFER,
+            List.of(group.id),
+            differing,
+            detail,
+            isDecided ? replace : List.of(check),
+            isDecided ? List.of() : replace));
+  }
+
+  private void addRestart(ProblemKind kind, ReplicaReport replica) {
+    List<Long> host = List.of(replica.host());
+    Step restart =
+        group.step(group.shard == null ? Action.RESTART_HOSTS : Action.RESTART_REPLICA, host);
+    if (group.furthest(each -> each.hasState() && !each.isOff() && each.haltedAt() == 0) == null) {
+      group.add(kind, host, replica.detail(kind), restart);
+    } else {
+      group.add(
+          kind,
+          host,
+          replica.detail(kind),
+          restart,
+          group.step(Action.REPLACE, host).losing(SET_ASIDE));
+    }
+  }
+}
