@@ -95,6 +95,11 @@ public enum ProblemKind {
     return compareTo(NO_LEADER) < 0 ? Severity.WARNING : Severity.NOTICE;
   }
 
+  /** Whether a host's message ends with a reference to this section of the runbook. */
+  boolean isNamedIn(String message) {
+    return message.contains(" (" + this + ": ");
+  }
+
   /** The stable name, such as {@code no-quorum}. */
   @Override
   public String toString() {

@@ -15,7 +15,6 @@ import dev.balsa.raft.spi.MachineControl;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -49,10 +48,6 @@ record ReplicaReport(
     List<Long> unheard,
     Map<String, String> findings) {
   private static final int MAX_DETAIL_LENGTH = 200;
-
-  /** How a blocked repair says that this replica has committed what the others lack. */
-  private static final Pattern LOST_WRITES =
-      Pattern.compile("contradicts a committed|lacks the committed|has another history");
 
   static ReplicaReport of(RaftNode<?> node, boolean isShard) {
     Status status = node.status();
@@ -118,7 +113,7 @@ record ReplicaReport(
     NodeState state = node.state();
     HaltedEntry halt = node.haltedEntry().orElse(null);
     String conflict = status.foundingConflict();
-    boolean isRecovered = conflict.contains("superseded") && !conflict.contains("founded twice");
+    boolean isRecovered = ProblemKind.SUPERSEDED_REPLICA.isNamedIn(conflict);
     found.add(ProblemKind.SUPERSEDED_REPLICA, isRecovered, withoutAdvice(conflict));
     found.add(ProblemKind.TWO_FOUNDINGS, !isRecovered && !conflict.isEmpty(), "");
     found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
@@ -145,10 +140,15 @@ record ReplicaReport(
     }
     // A move removes and stops a shard's replica in ordinary work.
     found.add(ProblemKind.MEMBER_REMOVED, state == NodeState.REMOVED && !isShard, "");
-    found.add(ProblemKind.REPLICA_FAILED, state == NodeState.FAILED && halt == null, "");
+    if (state == NodeState.FAILED && halt == null) {
+      String cause = node.terminated().handle((none, why) -> String.valueOf(why)).getNow("");
+      found.add(ProblemKind.REPLICA_FAILED, true, "");
+      // It may hold the only copy of acknowledged writes, so it must not be told to replace itself.
+      found.add(ProblemKind.STALE_DIRECTORY, ProblemKind.STALE_DIRECTORY.isNamedIn(cause), "");
+    }
     for (RepairStatus repair : node.repairs()) {
       boolean isBlocked = repair.phase() == RepairStatus.Phase.BLOCKED;
-      boolean hasMore = LOST_WRITES.matcher(repair.description()).find();
+      boolean hasMore = ProblemKind.STALE_DIRECTORY.isNamedIn(repair.description());
       String finding = withoutAdvice(repair.description());
       found.add(ProblemKind.STALE_DIRECTORY, isBlocked && hasMore, "");
       found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);

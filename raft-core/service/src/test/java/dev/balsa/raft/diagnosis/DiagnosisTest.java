@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.service.Codec;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -61,6 +62,15 @@ class DiagnosisTest {
   private static Problem only(Diagnosis diagnosis) {
     assertThat(diagnosis.problems()).hasSize(1);
     return diagnosis.problems().get(0);
+  }
+
+  @Test
+  void aHostsMessageNamesExactlyItsProblem() {
+    for (Runbook name : Runbook.values()) {
+      assertThat(ProblemKind.values())
+          .filteredOn(kind -> kind.isNamedIn("a finding" + name.reference()))
+          .containsExactly(ProblemKind.valueOf(name.name()));
+    }
   }
 
   @Test

@@ -241,6 +241,7 @@ public final class GroupHealth {
           .withdrawals()
           .onContradiction(
               id,
+              Runbook.STALE_DIRECTORY,
               "the leader contradicts a committed entry ("
                   + detail
                   + "), so its voters have lost writes or were restored from a backup");

@@ -43,7 +43,7 @@ public final class Withdrawals {
   private final LevelsInUse levels;
   private final Broadcast loops;
   private final Map<Long, Permit> permits = new ConcurrentHashMap<>();
-  private final Map<Long, String> contradictions = new ConcurrentHashMap<>();
+  private final Map<Long, Contradiction> contradictions = new ConcurrentHashMap<>();
   private final Map<Long, Permit> caughtUp = new ConcurrentHashMap<>();
   private volatile boolean supersedesOtherStarts;
 
@@ -134,13 +134,16 @@ public final class Withdrawals {
    * Withdraws a replica for this run, because its leader or its own log denies a committed entry.
    * Does not wait.
    */
-  public void onContradiction(long group, String description) {
-    contradictions.putIfAbsent(group, description);
+  public void onContradiction(long group, Runbook problem, String description) {
+    contradictions.putIfAbsent(group, new Contradiction(problem, description));
     loops.post(Broadcast.Receiver::onDirectoryChanged);
   }
 
+  /** What was found, and under which name. */
+  public record Contradiction(Runbook problem, String description) {}
+
   /** Null unless the replica's leader has denied a committed entry. */
-  public @Nullable String contradiction(long group) {
+  public @Nullable Contradiction contradiction(long group) {
     return contradictions.get(group);
   }
 

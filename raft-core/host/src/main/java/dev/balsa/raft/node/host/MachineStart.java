@@ -17,6 +17,7 @@ import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.StateFence;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Failures;
@@ -190,7 +191,8 @@ final class MachineStart<R> {
       context
           .directory
           .withdrawals()
-          .onContradiction(health.id(), "the database has writes that the log has lost");
+          .onContradiction(
+              health.id(), Runbook.REPAIR_BLOCKED, "the database has writes that the log has lost");
     }
     return waits;
   }

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.peers;
 
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.sched.Task;
 import java.util.Map;
 import java.util.Set;
@@ -58,7 +59,8 @@ final class Fences {
         group,
         "this replica is superseded, so it serves nothing and keeps its files: "
             + why
-            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here",
+            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here"
+            + Runbook.SUPERSEDED_REPLICA.reference(),
         true);
   }
 

@@ -11,6 +11,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.peers.FoundingNote.Kind;
 import java.nio.ByteBuffer;
+import dev.balsa.raft.node.context.Runbook;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -241,8 +242,12 @@ public final class Successors {
       String finding =
           "member %s holds a superseded replica of group %s (founding %s). It stops serving unless it runs an earlier release; writes that it has acknowledged since are not in the current group. Shut that host down, or delete its replica"
               .formatted(MemberId.text(peer), theirs.group(), theirs.founding());
-      peers.conflicts().report(group == null ? CATALOG_GROUP : group.id(), finding, false);
+      report(group == null ? CATALOG_GROUP : group.id(), finding);
     }
+  }
+
+  private void report(long group, String finding) {
+    peers.conflicts().report(group, finding + Runbook.SUPERSEDED_REPLICA.reference(), false);
   }
 
   /** What answers at the peer's address is in a cluster that was made out of this one offline. */
@@ -283,7 +288,7 @@ public final class Successors {
             + " that host down; after 'wal set-addresses', give it the same addresses";
     groups.ids().stream()
         .max(Long::compare)
-        .ifPresent(id -> peers.conflicts().report(id, finding, false));
+        .ifPresent(id -> report(id, finding));
     MemberId self = context.identity.member();
     return Stream.concat(Stream.of(self.id(), self.incarnation()), greeting().stream()).toList();
   }

@@ -8,7 +8,6 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
-import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
@@ -18,7 +17,6 @@ import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.RequestGate;
 import dev.balsa.raft.node.sched.Task;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -104,12 +102,12 @@ public final class LogComparisons {
     ResumeRules rules =
         new ResumeRules(
             comparison.own, comparison.poll.answers.values(), peers.addresses().keySet());
-    String contradiction = withdrawals.contradiction(id);
+    Withdrawals.Contradiction contradiction = withdrawals.contradiction(id);
     // Compaction would hide the contradiction, and the only copy of those writes would be replaced.
     String objection =
         contradiction != null && !rules.isSuperseded()
             ? "it may hold their only copy; restart the voters on their latest directories, or else recover the group from the replica to keep"
-                + Runbook.STALE_DIRECTORY.reference()
+                + contradiction.problem().reference()
             : rules.objection();
     if (objection == null && isDue(rules, comparison) && resume(group, rules.permit())) {
       if (!rules.hasLeader()) {
@@ -129,7 +127,7 @@ public final class LogComparisons {
     // While the whole directory has a finding, LogProof reports for all groups.
     if (!context.directory.hasFinding() && comparison.rounds++ % BLOCKED_AFTER == 0) {
       String finding =
-          Objects.requireNonNullElse(contradiction, context.directory.state().finding());
+          contradiction == null ? context.directory.state().finding() : contradiction.description();
       boolean isBlocked = objection != null && (contradiction != null || comparison.rounds > 1);
       report(
           id,

@@ -49,6 +49,7 @@ public final class LogProof {
     final EntryId last;
     @Nullable LogCheck query;
     String objection = "no member with a leader has answered; start the other members";
+    Runbook problem = Runbook.REPAIR_BLOCKED;
 
     Claim(long group, Membership membership, long commit, EntryId last) {
       this.group = group;
@@ -194,7 +195,7 @@ public final class LogProof {
               + " is shown to have gone on without them, but "
               + first.objection
               + ". Keep this directory, and start the others on their latest ones. If those are gone, recover the group from the furthest log, which 'wal compare' shows"
-              + Runbook.REPAIR_BLOCKED.reference());
+              + first.problem.reference());
     }
   }
 
@@ -227,6 +228,7 @@ public final class LogProof {
       return;
     }
     String peer = "member " + MemberId.text(answer.from());
+    claim.problem = Runbook.REPAIR_BLOCKED;
     if (answer.kind() == LogCheck.Kind.LEFT) {
       // No proof: the group may have been deleted, or reduced to this member alone.
       claim.objection =
@@ -243,6 +245,7 @@ public final class LogProof {
               + claim.membership.founding()
               + "; give the other members their real directories";
     } else if (answer.kind() != LogCheck.Kind.HELD) {
+      claim.problem = Runbook.STALE_DIRECTORY;
       claim.objection =
           peer
               + " lacks the committed entry "
