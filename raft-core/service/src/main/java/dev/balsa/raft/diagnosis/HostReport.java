@@ -35,6 +35,7 @@ public final class HostReport {
   private static final int MAX_INFLATED_BYTES = 64 << 20;
   private static final Codec<ReplicaReport> REPLICA = Codec.of(ReplicaReport.class);
   private static final Codec<ShardReport> SHARD = Codec.of(ShardReport.class);
+  private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
 
   private final long host;
   final List<ReplicaReport> replicas;
@@ -43,19 +44,19 @@ public final class HostReport {
   /** The members of its groups to which it is connected. */
   final List<Long> connected;
 
-  final List<Long> draining;
+  final CatalogReport catalog;
 
   HostReport(
       long host,
       Collection<ReplicaReport> replicas,
       List<ShardReport> shards,
       List<Long> connected,
-      List<Long> draining) {
+      CatalogReport catalog) {
     this.host = host;
     this.replicas = List.copyOf(replicas);
     this.shards = shards;
     this.connected = connected;
-    this.draining = draining;
+    this.catalog = catalog;
   }
 
   private static List<Long> connected(Collection<ReplicaReport> replicas, LongPredicate reaches) {
@@ -71,7 +72,7 @@ public final class HostReport {
   public static HostReport of(RaftNode<?> node) {
     List<ReplicaReport> one = List.of(ReplicaReport.of(node, false));
     return new HostReport(
-        node.self().id(), one, List.of(), connected(one, node::isReachable), List.of());
+        node.self().id(), one, List.of(), connected(one, node::isReachable), CatalogReport.NONE);
   }
 
   /** The report of a host without {@link Shards}. */
@@ -88,7 +89,7 @@ public final class HostReport {
       // Listing groups is optional for a log engine.
     }
     List<Long> peers = connected(replicas.values(), host::isReachable);
-    return new HostReport(self, replicas.values(), List.of(), peers, List.of());
+    return new HostReport(self, replicas.values(), List.of(), peers, CatalogReport.NONE);
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -108,7 +109,8 @@ public final class HostReport {
         });
     List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();
     List<Long> peers = connected(replicas.values(), view.host()::isReachable);
-    return new HostReport(self, replicas.values(), rows, peers, view.draining());
+    CatalogReport catalog = new CatalogReport(view.draining(), view.chosenSizes());
+    return new HostReport(self, replicas.values(), rows, peers, catalog);
   }
 
   private static Map<Long, ReplicaReport> running(RaftHost host, boolean hasShards) {
@@ -137,7 +139,7 @@ public final class HostReport {
       write(out, REPLICA, replicas);
       write(out, SHARD, shards);
       write(out, Codec.LONG, connected);
-      write(out, Codec.LONG, draining);
+      write(out, CATALOG, List.of(catalog));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -163,7 +165,7 @@ public final class HostReport {
           read(in, REPLICA),
           read(in, SHARD),
           read(in, Codec.LONG),
-          read(in, Codec.LONG));
+          read(in, CATALOG).get(0));
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

@@ -92,6 +92,7 @@ public final class PartialReport {
 
   /** The report, given the hosts to which this one is connected. */
   public HostReport build(Collection<Long> connected) {
-    return new HostReport(host, replicas, List.copyOf(shards), List.copyOf(connected), List.of());
+    return new HostReport(
+        host, replicas, List.copyOf(shards), List.copyOf(connected), CatalogReport.NONE);
   }
 }

@@ -22,6 +22,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record PlacementRules(ServiceRules service, GroupView group) {
   private static final int WANTED_VOTERS = 3;
+  private static final int CHOSEN_SIZE_LEVEL = 4;
 
   /** The hosts that run the group, although its leader does not count them as members. */
   void findStrangers() {
@@ -41,7 +42,8 @@ record PlacementRules(ServiceRules service, GroupView group) {
   }
 
   void findTooFewReplicas() {
-    List<Long> wanted = withOtherHosts(group.voters, WANTED_VOTERS);
+    int size = service.catalog.chosenSizes().getOrDefault(group.id, WANTED_VOTERS);
+    List<Long> wanted = withOtherHosts(group.voters, size);
     boolean isSettled =
         group.shard == null
             ? group.id == Shards.CATALOG_GROUP
@@ -50,7 +52,10 @@ record PlacementRules(ServiceRules service, GroupView group) {
     if (isSettled
         && Founding.generationOf(group.latest.founding().index()) > 0
         && wanted.size() > group.voters.size()) {
-      group.add(TOO_FEW_REPLICAS, group.voters, "", group.step(Action.RESIZE, wanted));
+      String detail =
+          "to keep a smaller size, resize to that"
+              + (group.latest.level() < CHOSEN_SIZE_LEVEL ? " after 'raise-level'" : "");
+      group.add(TOO_FEW_REPLICAS, group.voters, detail, group.step(Action.RESIZE, wanted));
     }
   }
 
@@ -78,7 +83,9 @@ record PlacementRules(ServiceRules service, GroupView group) {
     }
     for (long host : row.replicas()) {
       // Giving up a host that is down has its own advice.
-      if (service.draining.contains(host) && !service.isDown(host) && row.isIn(Phase.READY)) {
+      if (service.catalog.draining().contains(host)
+          && !service.isDown(host)
+          && row.isIn(Phase.READY)) {
         List<Long> drained = List.of(host);
         stepsToLeave(Set.of(host))
             .forEach(
@@ -128,7 +135,7 @@ record PlacementRules(ServiceRules service, GroupView group) {
     Stream<Long> others =
         service.hosts.stream()
             .filter(host -> service.reports.containsKey(host) && !kept.contains(host))
-            .filter(host -> !service.draining.contains(host))
+            .filter(host -> !service.catalog.draining().contains(host))
             .filter(host -> group.shard == null || !group.shard.copies().contains(host))
             .sorted(Comparator.comparing(host -> (host ^ group.id) * 0x9e3779b97f4a7c15L));
     return Stream.concat(kept.stream(), others)

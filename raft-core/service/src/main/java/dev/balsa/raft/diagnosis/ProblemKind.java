@@ -60,7 +60,7 @@ public enum ProblemKind {
   /** A host stores a replica that the catalog does not expect. */
   UNEXPECTED_REPLICA(
       "%2$s: an unexpected replica is kept on %1$s", "It may hold writes that the shard lacks."),
-  /** A recovery has left a group with fewer than three voters, although there are more hosts. */
+  /** A recovery has left a group with fewer voters than three, or than the operator chose. */
   TOO_FEW_REPLICAS("%2$s: only on %1$s since a recovery", "One lost disk may lose writes."),
   /** A group has the voters that it needs, and is electing a leader. */
   NO_LEADER("%2$s: no leader is known on %1$s", "Requests wait."),

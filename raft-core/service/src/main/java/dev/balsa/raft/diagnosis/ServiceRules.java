@@ -24,7 +24,7 @@ final class ServiceRules {
   /** The members of the catalog, or without one of any group. */
   final Set<Long> hosts = new TreeSet<>();
 
-  final Set<Long> draining = new TreeSet<>();
+  CatalogReport catalog = CatalogReport.NONE;
   final Map<Long, HostReport> reports = new TreeMap<>();
 
   /** Whether the catalog has a leader, so that its copies are current and shards can be changed. */
@@ -122,16 +122,16 @@ final class ServiceRules {
     }
   }
 
-  private void readCatalog(GroupView catalog) {
-    hosts.addAll(catalog.members());
-    hasCatalogLeader = catalog.hasLeader();
-    catalog.current.stream()
+  private void readCatalog(GroupView group) {
+    hosts.addAll(group.members());
+    hasCatalogLeader = group.hasLeader();
+    group.current.stream()
         .max(Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::applied))
         .map(replica -> reports.get(replica.host()))
         .ifPresent(
             report -> {
               report.shards.forEach(shard -> shards.put(shard.group(), shard));
-              draining.addAll(report.draining);
+              catalog = report.catalog;
             });
     shards.keySet().forEach(this::replicasOf);
   }

@@ -173,10 +173,16 @@ final class CatalogBackup {
             groups.put(id, new RestoreLayout.Group(Cluster.sharedMembers(hosts), Optional.empty()));
           }
         });
+    boolean storesSizes =
+        backup.part(Shards.CATALOG_GROUP).featureLevel() >= ChosenSizes.FEATURE_LEVEL;
+    ChosenSizes sizes = storesSizes ? ChosenSizes.beforeRestore(old) : ChosenSizes.NONE;
     // What it knew of hosts and their replicas concerns the old cluster.
     old.restoreState(
         new Catalog.Image(
-            new Catalog.State(rows, Set.of(), Set.of()), new Catalog.Extension(lost, false)));
+            new Catalog.State(rows, Set.of(), Set.of()),
+            new Catalog.Extension(lost, false),
+            RaiseRefusals.NONE,
+            sizes));
     groups.put(
         Shards.CATALOG_GROUP, new RestoreLayout.Group(founders, Optional.of(old.snapshot())));
     return groups;

@@ -67,6 +67,9 @@ sealed interface Change {
   /** Lets the shards that have refused try again. Needs feature level 4. */
   record RepeatRaise() implements Change {}
 
+  /** The operator wants this many voters in a recovered group. Needs feature level 4. */
+  record ChooseSize(long group, int voters) implements Change {}
+
   /** A command that uses a shard's {@link Inventory}. Needs feature level 3. */
   sealed interface OfInventory extends Change {
     long shard();

@@ -200,7 +200,7 @@ record Cluster(
         // A snapshot is replacing the catalog.
       }
     }
-    return new Shards.LocalView(host, rows, List.copyOf(catalog.draining));
+    return new Shards.LocalView(host, rows, List.copyOf(catalog.draining), catalog.sizes.byGroup());
   }
 
   private Shards.LocalView.Row rowOf(long id) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.shard;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipChange;
@@ -95,7 +96,8 @@ record Resizing(Cluster cluster, Administration calls) {
                 ? new ShardException(Reason.CANCELLED, detail)
                 : new OutcomeUnknownException(detail);
           }
-          calls.completeWhenClean(task, id);
+          Founding founding = catalog.inventory(id).configuration().founding();
+          recordSize(task, id, founding, hosts.size(), () -> calls.completeWhenClean(task, id));
         });
   }
 
@@ -119,14 +121,41 @@ record Resizing(Cluster cluster, Administration calls) {
                       hosts,
                       health ->
                           calls.propose(
-                              task,
-                              new Change.PinVoters(),
-                              none ->
-                                  calls.changeMembers(
-                                      task,
-                                      cluster.timeout(),
-                                      members -> toVoters(members, hosts)))));
+                              task, new Change.PinVoters(), none -> changeVoters(task, hosts))));
         });
+  }
+
+  private void changeVoters(Dispatcher.Task<@Nullable Void> task, List<Long> hosts) {
+    recordSize(
+        task,
+        Shards.CATALOG_GROUP,
+        cluster.members().founding(),
+        hosts.size(),
+        () -> calls.changeMembers(task, cluster.timeout(), members -> toVoters(members, hosts)));
+  }
+
+  /** Lets the diagnosis distinguish a size that was chosen from one that a recovery has left. */
+  private void recordSize(
+      Dispatcher.Task<?> task, long id, Founding founding, int voters, Runnable next) {
+    ChosenSizes sizes = cluster.catalog().sizes;
+    // Taking all hosts that are left is no choice: the group should grow when more are added.
+    boolean isChoice =
+        sizes.byGroup().containsKey(id)
+            || voters
+                < cluster.hostIds().stream()
+                    .filter(
+                        host ->
+                            cluster.host().isReachable(host)
+                                && !cluster.catalog().draining.contains(host))
+                    .count();
+    if (isChoice
+        && cluster.members().featureLevel() >= ChosenSizes.FEATURE_LEVEL
+        && Founding.generationOf(founding.index()) > 0
+        && !sizes.with(id, voters).equals(sizes)) {
+      calls.propose(task, new Change.ChooseSize(id, voters), none -> next.run());
+    } else {
+      next.run();
+    }
   }
 
   private static MembershipChange toVoters(Membership members, List<Long> hosts) {

@@ -97,8 +97,10 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
    * @param host the host
    * @param rows ascending by group
    * @param draining the hosts that take no replicas
+   * @param chosenSizes by recovered group, the voters that the operator wants, if fewer than three
    */
-  public record LocalView(RaftHost host, List<Row> rows, List<Long> draining) {
+  public record LocalView(
+      RaftHost host, List<Row> rows, List<Long> draining, Map<Long, Integer> chosenSizes) {
     /**
      * What the catalog stores for one group id.
      *

@@ -54,7 +54,9 @@ class DiagnosisTest {
     return Diagnosis.of(
         Arrays.stream(replicas)
             .map(
-                each -> new HostReport(each.host(), List.of(each), List.of(), connected, List.of()))
+                each ->
+                    new HostReport(
+                        each.host(), List.of(each), List.of(), connected, CatalogReport.NONE))
             .toList(),
         List.of());
   }
@@ -150,7 +152,7 @@ class DiagnosisTest {
           .forEach(
               row ->
                   replicas.add(replica(row.group(), host, row.replicas(), row.group() % 2 != 0)));
-      byte[] bytes = new HostReport(host, replicas, rows, THREE, List.of()).encode();
+      byte[] bytes = new HostReport(host, replicas, rows, THREE, CatalogReport.NONE).encode();
       assertThat(bytes.length).isLessThan(HostReport.MAX_BYTES / 50);
       reports.add(HostReport.decode(bytes));
     }
@@ -169,7 +171,8 @@ class DiagnosisTest {
     ReplicaReport alone = replica(1, 1, THREE, false, "no-leader");
     Problem problem =
         only(
-            Diagnosis.ofHost(new HostReport(1, List.of(alone), List.of(), List.of(1L), List.of())));
+            Diagnosis.ofHost(
+                new HostReport(1, List.of(alone), List.of(), List.of(1L), CatalogReport.NONE)));
     assertThat(problem)
         .hasToString("no-leader: group 1: no leader is known on host 1; next: balsa-admin status");
   }
@@ -185,7 +188,8 @@ class DiagnosisTest {
       Codec.BYTES.write(Arrays.copyOf(known, known.length + 8), out);
       out.writeInt(0);
       out.writeInt(0);
-      out.writeInt(0);
+      out.writeInt(1);
+      Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
       out.writeUTF("a later section");
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.contract.MemoryNetwork;
 import dev.balsa.raft.contract.MemoryTransport;
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
@@ -134,6 +137,16 @@ final class Hosts {
   /** As a transport does that keeps a connection to each peer. */
   void connect(long from, long to) {
     transports.get(from).connectTo(to);
+  }
+
+  /** The groups that the diagnosis says have too few replicas. */
+  List<Long> tooSmall() {
+    run(1_000);
+    List<HostReport> reports = running.keySet().stream().map(id -> HostReport.of(on(id))).toList();
+    return Diagnosis.of(reports, List.of()).problems().stream()
+        .filter(problem -> problem.kind() == ProblemKind.TOO_FEW_REPLICAS)
+        .flatMap(problem -> problem.groups().stream())
+        .toList();
   }
 
   void restart(long id) {

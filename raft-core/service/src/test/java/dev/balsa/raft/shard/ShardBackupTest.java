@@ -177,6 +177,16 @@ class ShardBackupTest {
     return backup;
   }
 
+  @Test
+  void aShardThatWasCreatedSmallIsNotTooSmallAfterTheRestore() throws IOException {
+    hosts.begin();
+    hosts.await(hosts.on(1).create(8, Set.of(1L)));
+    hosts.run(1_000);
+    restore(backUp(), 1, 2, 3);
+    add(1, 8, 1);
+    assertThat(hosts.tooSmall()).isEmpty();
+  }
+
   private void startWithSameRestore(Backup backup) throws IOException {
     Directory directory = new Directory(hosts, 3, 603);
     Shards.restore(
