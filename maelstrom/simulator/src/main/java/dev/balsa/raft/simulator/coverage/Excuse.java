@@ -26,6 +26,7 @@ public enum Excuse {
   REPLACED_DATABASE("a restore set aside a database that had durable writes"),
   PLACEMENT_REWRITTEN("a shard gave up a replica after a restore or a forced recovery"),
   BETWEEN_FOUNDINGS("a replica was between two foundings during a recovery"),
+  TWO_CATALOGS("intact shards did not have to serve while the catalog was founded twice"),
   REMOUNTED_LOG("a host stopped for repair or replaced its log after its volumes returned"),
   RESTART_AFTER_FULL_DISK("the simulator restarted a host whose new group failed on a full disk"),
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),

@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -52,8 +53,8 @@ public final class Drills {
   final DrillOperator operator;
   final SeededRandom random;
 
-  /** Whether groups that have lost nothing may wait for the operator, as for a stopped host. */
-  boolean mayPause;
+  /** The groups that have lost nothing, but are halted or lack a quorum until the operator acts. */
+  final Set<Long> paused = new TreeSet<>();
 
   private List<Server<?>> restored = List.of();
 
@@ -106,16 +107,21 @@ public final class Drills {
     world.placements.isOff = true;
   }
 
+  /** These hosts keep their data, but do not work until the operator acts. */
+  void onPaused(List<Server<?>> hosts) {
+    paused.addAll(groupsThatNeed(DrillOperator.idsOf(hosts)));
+  }
+
+  private List<Long> groupsThatNeed(Set<Long> hosts) {
+    return Stream.concat(world.operator.live.stream(), Stream.of(Shards.CATALOG_GROUP))
+        .filter(id -> !Quorums.isQuorum(world.placements.of(id), host -> !hosts.contains(host)))
+        .toList();
+  }
+
   /** These hosts have just lost their data for good. */
   void onLost(List<Server<?>> hosts) {
     Set<Long> lost = DrillOperator.idsOf(hosts);
-    List<Long> groups = new ArrayList<>(world.operator.live);
-    groups.add(Shards.CATALOG_GROUP);
-    for (long group : groups) {
-      if (!Quorums.isQuorum(world.placements.of(group), host -> !lost.contains(host))) {
-        touched.add(group);
-      }
-    }
+    touched.addAll(groupsThatNeed(lost));
     for (Server<?> host : world.members()) {
       ShardProgram<?, ?, ?> program = host.program();
       if (program != null && !lost.contains(host.id())) {

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.Fault;
@@ -81,14 +82,13 @@ public final class ProblemDrills {
   }
 
   private void expectUnderLoad(ProblemKind kind) {
-    drills.mayPause = true;
     callUntil(() -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
     advice.expect(kind);
   }
 
   /** The hosts stop, and may be gone for good. */
   private void stop(List<Server<?>> some) {
-    drills.mayPause = true;
+    drills.onPaused(some);
     if (random.oneIn(2)) {
       advice.startable.addAll(DrillOperator.idsOf(some));
     } else {
@@ -108,7 +108,7 @@ public final class ProblemDrills {
   }
 
   public void isolateHost() {
-    drills.mayPause = true;
+    drills.onPaused(List.of(victim));
     advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
     advice.expect(ProblemKind.HOST_UNREACHABLE);
   }
@@ -127,7 +127,6 @@ public final class ProblemDrills {
 
   /** Two of the shard's hosts start on empty volumes. Their own may still exist. */
   public void emptyMajority() {
-    drills.mayPause = true;
     // Two emptied founders would found the catalog again.
     List<Server<?>> emptied =
         operator.anyHosts(Deployment.HOSTS).stream()
@@ -140,6 +139,7 @@ public final class ProblemDrills {
         .limit(2)
         .forEach(on::add);
     operator.createAndUse(on);
+    drills.onPaused(on.subList(0, 2));
     boolean areGone = random.oneIn(2);
     if (areGone) {
       drills.onLost(on.subList(0, 2));
@@ -155,7 +155,8 @@ public final class ProblemDrills {
 
   /** All founders start without their volumes, and found the catalog again. */
   public void foundTwice() {
-    drills.mayPause = true;
+    drills.paused.addAll(world.operator.live);
+    world.marks().on(Excuse.TWO_CATALOGS);
     drills.rewriteHistory();
     List<Server<?>> running = List.copyOf(world.members());
     running.forEach(Server::retire);
@@ -179,12 +180,12 @@ public final class ProblemDrills {
 
   /** A host returns on copies from before its shard moved away, and cannot reach the others. */
   public void serveOldCopy() {
-    drills.mayPause = true;
     long moved = operator.createAndUse(List.of(victim));
     Runnable restore = copyOf(victim);
     operator.insist(
         ShardEvent.MOVE, moved, shards -> shards.move(moved, victim.id(), hosts.get(1).id()));
     drills.rewriteHistory();
+    drills.onPaused(List.of(victim));
     world.checker(moved).outdatedHost = victim.id();
     advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
     restore.run();
@@ -292,6 +293,7 @@ public final class ProblemDrills {
     if (random.oneIn(2) && !world.has(Feature.AUTOMATIC_SKIPS)) {
       advice.effects.put(Action.DEPLOY_FIX, () -> command.isFixed = true);
     }
+    drills.paused.add(shard);
     expectUnderLoad(ProblemKind.GROUP_HALTED);
   }
 
@@ -311,12 +313,14 @@ public final class ProblemDrills {
   }
 
   public void fillDisk() {
+    drills.onPaused(List.of(victim));
     victim.disk().refuseOverwrites();
     advice.effects.put(Action.FREE_SPACE, victim.disk()::freeRoom);
     expectUnderLoad(ProblemKind.DISK_FULL);
   }
 
   public void stallDisk() {
+    drills.onPaused(List.of(victim));
     victim.disk().stall(true);
     advice.effects.put(Action.CHECK_DISK, () -> victim.disk().stall(false));
     expectUnderLoad(ProblemKind.DISK_FAILING);
@@ -324,6 +328,7 @@ public final class ProblemDrills {
 
   public void blockApply() {
     if (!world.options().applyOnLoop()) {
+      drills.onPaused(List.of(victim));
       victim.slowApply(Machine.HANGS);
       advice.effects.put(Action.RESTART_HOSTS, () -> victim.slowApply(0));
       expectUnderLoad(ProblemKind.APPLY_STALLED);
@@ -365,12 +370,11 @@ public final class ProblemDrills {
         () ->
             operator.callOn(hosts.get(1), "remove", shards -> shards.removeHost(victim.id()))
                 == DrillOperator.Outcome.DONE);
-    drills.mayPause = true;
     advice.expect(ProblemKind.MEMBER_REMOVED);
   }
 
   public void fillSessionTable() {
-    drills.mayPause = true;
+    drills.paused.add(shard);
     operator.callOn(victim, "open a session", shards -> shards.client(shard).openSession());
     operator.callOn(
         victim,

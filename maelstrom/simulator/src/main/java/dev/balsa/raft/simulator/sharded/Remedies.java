@@ -22,11 +22,10 @@ record Remedies(Deployment<?> world, DrillOperator operator, Advice advice) {
 
   void apply(Drills drill) {
     List<Long> shards = List.copyOf(world.operator.live);
-    if (!drill.mayPause) {
-      operator.require(
-          Property.CONTAINMENT,
-          RecoveryChecker.containment(shards, drill.touched, operator::serves));
-    }
+    Set<Long> affected = new TreeSet<>(drill.touched);
+    affected.addAll(drill.paused);
+    operator.require(
+        Property.CONTAINMENT, RecoveryChecker.containment(shards, affected, operator::serves));
     Map<Long, Long> acknowledged = new TreeMap<>();
     shards.forEach(
         id -> acknowledged.put(id, world.checker(id).lastEntryUpTo(world.checker(id).seenIndex)));

@@ -52,6 +52,10 @@ class DrillsTest {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
     }
+    // A lost host returns, with an unexpected replica, in half of the seeds.
+    for (long seed = 1; seed <= 10 && undrilled.contains("problem-unexpected-replica"); seed++) {
+      undrilled.removeAll(run(FaultKind.LOST_QUORUM, seed).marks());
+    }
     assertThat(undrilled).isEmpty();
   }
 
