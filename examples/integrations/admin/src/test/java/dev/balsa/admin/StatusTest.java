@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.TestCluster;
@@ -20,6 +23,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +77,41 @@ class StatusTest {
 
     cluster.host(1).stop();
     assertThat(admin("status --json").exits(1).column("name")).containsExactly("host-unreachable");
+  }
+
+  @Test
+  void theAdviceToForceOneGroupKeepsTheWritesAndEndsHealthy() throws Exception {
+    cluster.isPreset = true;
+    cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
+    TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
+    cluster.host(2).stop();
+    cluster.host(3).stop();
+    awaitProblems("no-quorum");
+    assertThat(admin("status").out())
+        .contains("'wal force-membership DIR' on host 1, start it, and start the others empty");
+
+    cluster.host(1).stop();
+    OfflineRecovery.of(directory.resolve("host1")).forceMembership();
+    cluster.restart(1);
+    for (int id = 2; id <= 3; id++) {
+      Files.move(directory.resolve("host" + id), directory.resolve("lost" + id));
+      cluster.restart(id);
+    }
+    String status = "status -e " + cluster.host(2).address + "," + cluster.host(3).address;
+    for (Invocation now = admin(status);
+        !now.out().startsWith("healthy: 3 of 3");
+        now = admin(status)) {
+      System.err.println(now.out());
+      for (int id = 2; id <= 3; id++) {
+        if (now.out().contains("balsa-admin add " + id + " PEER_ADDRESS")) {
+          System.err.println(admin("add " + id + " " + cluster.host(id).peerAddress));
+        }
+      }
+      Thread.sleep(200);
+    }
+    TestCluster.await(
+        () -> cluster.host(2).machine.total == 5 && cluster.host(3).machine.total == 5);
+    TestCluster.await(() -> cluster.host(1).node.status().membership().voters().size() == 3);
   }
 
   @Test

@@ -84,7 +84,7 @@ public final class TestCluster implements AutoCloseable {
   public static final class Host {
     public final String peerAddress = FreePorts.address();
     public final String address = FreePorts.address();
-    public final Total machine = new Total();
+    public Total machine = new Total();
     public RaftNode<Applied<Long>> node;
     public Shards<Long, Long, Total> shards;
     public RaftHost host;
@@ -153,8 +153,9 @@ public final class TestCluster implements AutoCloseable {
     return launch(hosts.size(), null);
   }
 
-  /** Starts a stopped host of a sharded service again. */
+  /** Starts a stopped host again. */
   public void restart(int id) throws IOException {
+    host(id).machine = new Total();
     launch(id, null);
   }
 

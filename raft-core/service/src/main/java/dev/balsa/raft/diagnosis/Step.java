@@ -32,7 +32,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     FREE_SPACE("free disk space on %s"),
     CHECK_DISK("check the disk of %s; the log there names the fault"),
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
-    FORCE("stop all hosts, run 'wal force-membership DIR' on %s, and add the others empty"),
+    FORCE(
+        "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join"),
     RECOVER_OWN_GROUP("call RaftHost.planRecovery and recover for group %2$s"),
     RESTORE_CLUSTER("restore a backup into a new cluster; see 'balsa-admin help restore'"),
     STATUS("status"),
