@@ -97,21 +97,35 @@ class StatusTest {
       Files.move(directory.resolve("host" + id), directory.resolve("lost" + id));
       cluster.restart(id);
     }
-    String status = "status -e " + cluster.host(2).address + "," + cluster.host(3).address;
-    for (Invocation now = admin(status);
-        !now.out().startsWith("healthy: 3 of 3");
-        now = admin(status)) {
-      System.err.println(now.out());
-      for (int id = 2; id <= 3; id++) {
-        if (now.out().contains("balsa-admin add " + id + " PEER_ADDRESS")) {
-          System.err.println(admin("add " + id + " " + cluster.host(id).peerAddress));
+    for (int id = 2; id <= 3; id++) {
+      TestCluster.Host host = cluster.host(id);
+      for (String command : awaitCommands("status -e " + host.address)) {
+        String filled =
+            command
+                .replace("PEER_ADDRESS", host.peerAddress)
+                .replace("REMOTE_ADDRESS", host.address);
+        // A promotion is refused until the learner has caught up.
+        while (Invocation.of(filled).status() != 0) {
+          Thread.sleep(200);
         }
       }
-      Thread.sleep(200);
+      TestCluster.await(() -> host.machine.total == 5);
     }
-    TestCluster.await(
-        () -> cluster.host(2).machine.total == 5 && cluster.host(3).machine.total == 5);
-    TestCluster.await(() -> cluster.host(1).node.status().membership().voters().size() == 3);
+    awaitProblems();
+    assertThat(cluster.host(1).node.status().membership().voters().size()).isEqualTo(3);
+  }
+
+  private List<String> awaitCommands(String status) throws InterruptedException {
+    String out = admin(status).out();
+    while (!out.contains("not-admitted") || out.contains("host-unreachable")) {
+      Thread.sleep(200);
+      out = admin(status).out();
+    }
+    String prefix = "    balsa-admin ";
+    return out.lines()
+        .filter(line -> line.startsWith(prefix))
+        .map(line -> line.substring(prefix.length()))
+        .toList();
   }
 
   @Test

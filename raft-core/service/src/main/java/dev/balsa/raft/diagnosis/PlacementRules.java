@@ -34,7 +34,13 @@ record PlacementRules(ServiceRules service, GroupView group) {
           || each.leads()) {
         continue;
       } else if (each.last().index() == 0) {
-        group.add(NOT_ADMITTED, host, "", group.step(Action.ADD, host));
+        // Without the promotion, a forced group would count as healthy with its one voter.
+        List<Action> actions =
+            group.id == Shards.CATALOG_GROUP
+                ? List.of(Action.ADD)
+                : List.of(Action.ADD_LEARNER, Action.PROMOTE);
+        List<Step> steps = actions.stream().map(action -> group.step(action, host)).toList();
+        service.found.add(new Problem(NOT_ADMITTED, List.of(group.id), host, "", steps, List.of()));
       } else if (!service.hosts.contains(each.host())) {
         group.add(MEMBER_REMOVED, host, "", group.step(Action.STOP_HOSTS, host));
       }

@@ -53,6 +53,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CANCEL_DRAIN("cancel-drain %s"),
     REMOVE("remove %s"),
     ADD("add %s PEER_ADDRESS"),
+    ADD_LEARNER("add %s PEER_ADDRESS --client-address REMOTE_ADDRESS --group %s"),
+    PROMOTE("promote %s --group %s"),
     SET_SESSION_LIMITS("set-session-limits --group %2$s --max-sessions COUNT --max-bytes BYTES"),
     RAISE_VERSION("raise-version %3$s");
 
