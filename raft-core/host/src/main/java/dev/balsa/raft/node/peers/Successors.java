@@ -9,9 +9,9 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.peers.FoundingNote.Kind;
 import java.nio.ByteBuffer;
-import dev.balsa.raft.node.context.Runbook;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -286,9 +286,7 @@ public final class Successors {
     String finding =
         "a member of the former cluster holds a superseded replica. After a forced recovery, shut"
             + " that host down; after 'wal set-addresses', give it the same addresses";
-    groups.ids().stream()
-        .max(Long::compare)
-        .ifPresent(id -> report(id, finding));
+    groups.ids().stream().max(Long::compare).ifPresent(id -> report(id, finding));
     MemberId self = context.identity.member();
     return Stream.concat(Stream.of(self.id(), self.incarnation()), greeting().stream()).toList();
   }
