@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MembershipChange;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -95,6 +96,7 @@ class UnhelpfulTransferTest {
   }
 
   @ParameterizedTest
+  @Tag("slow")
   @CsvSource({"3,400,3", "5,200,0"})
   void withoutNoticesAStallIsWaitedOutAfterOneRound(int size, int stallTicks, int level) {
     start(size, level);
