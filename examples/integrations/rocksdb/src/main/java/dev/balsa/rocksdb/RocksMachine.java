@@ -42,11 +42,11 @@ import org.slf4j.LoggerFactory;
  * {@link #get}, {@link #scan}, {@link #put} and {@link #delete}. It may implement {@link Timed} and
  * {@link Versioned}.
  *
- * <p>The writes of many batches gather on the heap, where reads see them, and are stored in one
- * atomic write with the applied index and the sessions. A subclass that overrides {@link #commit}
- * gets a write for each batch. The library's keys are kept apart from those of the subclass. A
- * command that throws {@code RejectedException.of} leaves none of its writes. A storage error fails
- * the batch, even if {@code apply} catches it.
+ * <p>The writes of many batches gather on the heap (above 8 MiB, in native memory), where reads see
+ * them, and are stored in one atomic write with the applied index and the sessions. A subclass that
+ * overrides {@link #commit} gets a write for each batch. The library's keys are kept apart from
+ * those of the subclass. A command that throws {@code RejectedException.of} leaves none of its
+ * writes. A storage error fails the batch, even if {@code apply} catches it.
  *
  * <p>RocksDB cannot open a path with a character beyond U+FFFF, such as an emoji. Balsa works
  * around that on Linux; elsewhere the start is refused.
@@ -204,11 +204,10 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
     byte[] first = Arrays.compareUnsigned(from, prefix) > 0 ? prefixed(DATA, from) : common;
     // The bound keeps RocksDB from stepping over the deleted keys of other prefixes.
     byte[] end = endOf(common);
-    PendingWrites writes = pending; // before the iterator, which misses a later commit
     try (Slice bound = new Slice(end);
-        ReadOptions bounded = inOrder();
-        RocksIterator stored = database().newIterator(bounded.setIterateUpperBound(bound))) {
-      return writes.scan(stored, first, end, limit);
+        ReadOptions bounded = inOrder()) {
+      bounded.setIterateUpperBound(bound);
+      return pending.scan(() -> database().newIterator(bounded), first, end, limit);
     } catch (RocksDBException e) {
       throw unreadable(e);
     }
@@ -326,7 +325,9 @@ public abstract class RocksMachine<C, R> extends TypedDurableStateMachine<C, R> 
   }
 
   private void discardPending() {
+    PendingWrites discarded = pending;
     pending = new PendingWrites();
+    discarded.release();
     failure = null;
   }
 

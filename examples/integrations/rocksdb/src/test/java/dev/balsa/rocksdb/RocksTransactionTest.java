@@ -131,6 +131,64 @@ class RocksTransactionTest {
   }
 
   @Test
+  void aCommandThatOutgrowsTheHeapLimitIsUndoneOrStoredWhole() throws Exception {
+    List<Long> heapBytes = new ArrayList<>();
+    class Large extends ScriptMachine {
+      Large() {
+        super(options -> {});
+      }
+
+      @Override
+      protected String apply(String script, long index) throws RocksDBException {
+        String[] halves = script.split(";grow;", -1);
+        if (halves.length == 2) {
+          run(halves[0]);
+          put(new byte[] {'z'}, new byte[PendingWrites.MAX_HEAP_BYTES]);
+          heapBytes.add(openTransactionBytes());
+        }
+        return run(halves[halves.length - 1]);
+      }
+    }
+    try (ScriptMachine machine = open(new Large())) {
+      apply(machine, "put,k1,1;put,k2,2;put,k3,3;delete,a");
+      var results =
+          machine.applyAll(
+              List.of(
+                  keyed("1", "put,a,9;put,k1,9;delete,k2;put,k0,9;grow;put,k3,9;reject"),
+                  keyed("2", "get,a;get,z;scan,k;put,k4,4;delete,k1"),
+                  keyed("3", "put,k2,9;reject"),
+                  keyed("4", "reject"),
+                  keyed("5", "scan,k")));
+      assertThat(results.get(1).value()).isEqualTo("[none, none, k1=1, k2=2, k3=3]");
+      assertThat(results.get(4).value()).isEqualTo("[k2=2, k3=3, k4=4]");
+
+      results = machine.applyAll(List.of(keyed("6", "delete,k2;put,k3,6;grow;scan,k;get,k4")));
+      assertThat(results.get(0).value()).isEqualTo("[k3=6, k4=4, 4]");
+
+      assertThat(heapBytes).containsExactly(Long.MAX_VALUE, Long.MAX_VALUE);
+      assertThat(machine.reopenAfterFailure()).isEqualTo(machine.index);
+      assertThat(machine.run("get,a;scan,k")).isEqualTo("[none, k3=6, k4=4]");
+      assertThat(machine.get(new byte[] {'z'}).length).isEqualTo(PendingWrites.MAX_HEAP_BYTES);
+    }
+  }
+
+  @Test
+  void aReadThatOutlastsALargeTransactionSeesTheDatabase() throws Exception {
+    RocksDB.loadLibrary();
+    byte[] key = {'d', 'k'};
+    try (RocksDB db = RocksDB.open(root.toString())) {
+      PendingWrites writes = new PendingWrites();
+      writes.put(key, new byte[] {7});
+      writes.put(new byte[] {'z'}, new byte[PendingWrites.MAX_HEAP_BYTES]);
+      writes.writeTo(db);
+      writes.release();
+
+      assertThat(writes.get(db, key)).containsExactly(7);
+      assertThat(writes.scan(db::newIterator, key, new byte[] {'e'}, 5)).hasSize(1);
+    }
+  }
+
+  @Test
   void aFullDiskFailsTheCommitAndTheBatchesAfterIt() throws Exception {
     RocksDB.loadLibrary();
     try (SstFileManager space = new SstFileManager(Env.getDefault());
