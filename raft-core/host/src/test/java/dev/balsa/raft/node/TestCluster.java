@@ -61,7 +61,7 @@ public final class TestCluster {
     return new MemoryLogEngine(new LogIdentity(CLUSTER, new MemberId(id, incarnation), 1));
   }
 
-  TestMember member(long id) {
+  public TestMember member(long id) {
     return members.get(id);
   }
 
@@ -74,7 +74,7 @@ public final class TestCluster {
   }
 
   /** With another bootstrap list. */
-  void start(long id, Members founders) {
+  public void start(long id, Members founders) {
     TestMember member = member(id);
     try {
       member.start(this::readClock, network.transport("m" + id), options, founders, groups);

@@ -20,7 +20,7 @@ public final class TestMember implements NodeListener {
   public final long id;
   public MemoryLogEngine disk;
   MemoryTransport transport;
-  RaftHost host;
+  public RaftHost host;
   final TreeMap<Long, RaftNode<Integer>> nodes = new TreeMap<>();
   final TreeMap<Long, Tally> machines = new TreeMap<>();
   final List<SnapshotMetadata> taken = new ArrayList<>();
@@ -36,7 +36,7 @@ public final class TestMember implements NodeListener {
   boolean requiresAllFounders;
 
   /** Whom it asks to be admitted, null if it is among the first members. */
-  Members contacts;
+  public Members contacts;
 
   /** Agents of these names are not turned. */
   final List<String> held = new ArrayList<>();

@@ -48,9 +48,10 @@ public record Problem(
 
   /** One sentence that says what is wrong. */
   public String summary() {
+    // A detail may name the host, although that host has sent no report.
+    String unlisted = detail.isEmpty() ? "unknown hosts" : "at least one host";
     return kind.sentence.formatted(
-            hosts.isEmpty() ? "unknown hosts" : Step.named("host", hosts),
-            Step.named("group", groups))
+            hosts.isEmpty() ? unlisted : Step.named("host", hosts), Step.named("group", groups))
         + (detail.isEmpty() ? "" : " (" + detail + ")");
   }
 

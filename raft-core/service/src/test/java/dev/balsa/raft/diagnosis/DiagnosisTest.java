@@ -107,6 +107,22 @@ class DiagnosisTest {
   }
 
   @Test
+  void aFailedReplicaIsReplacedOnlyIfAnotherHasAState() {
+    ReplicaReport alone = replica(1, 1, List.of(1L), false, "replica-failed");
+    assertThat(only(ofOneGroup(List.of(1L), alone)).alternatives()).isEmpty();
+
+    Diagnosis three =
+        ofOneGroup(
+            THREE,
+            replica(1, 1, THREE, true),
+            replica(1, 2, THREE, true),
+            replica(1, 3, THREE, true, "replica-failed"));
+    assertThat(only(three).alternatives())
+        .extracting(Step::text)
+        .containsExactly("balsa-admin replace 3 --group 1");
+  }
+
+  @Test
   void noReportIsNotHealthy() {
     Diagnosis diagnosis = Diagnosis.of(List.of(), THREE);
     assertThat(only(diagnosis).next()).hasToString("start hosts 1, 2 and 3");

@@ -12,6 +12,10 @@ import dev.balsa.raft.backup.GroupImage;
 import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.backup.RestoreResult;
 import dev.balsa.raft.contract.MemoryLogEngine;
+import dev.balsa.raft.diagnosis.Diagnosis;
+import dev.balsa.raft.diagnosis.HostReport;
+import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.node.Members;
@@ -105,6 +109,33 @@ class ShardBackupTest {
 
   private long addOnce(long host, String key) {
     return hosts.await(hosts.on(host).client(SHARD).proposeOnce(key, new Leases.Add(1))).value();
+  }
+
+  private List<Problem> problems() {
+    var reports = hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
+    return Diagnosis.of(reports, List.of()).problems();
+  }
+
+  @Test
+  void theAdviceToRestoreTheClusterEndsTheLossOfAllDisks() throws IOException {
+    hosts.begin();
+    add(1, SHARD, 5);
+    Backup backup = backUp();
+    add(1, SHARD, 100);
+    List.of(1L, 2L, 3L).forEach(hosts::crash);
+    hosts.crash(4);
+    hosts.disks.put(4L, TestCluster.disk(4, 999));
+    hosts.start(4);
+    hosts.run(10_000);
+    assertThat(problems())
+        .flatMap(Problem::alternatives)
+        .singleElement()
+        .returns(Step.Action.RESTORE_CLUSTER, Step::action)
+        .returns("all writes since the backup are lost", Step::loss);
+
+    restore(backup, 1, 2, 3, 4);
+    assertThat(problems()).isEmpty();
+    hosts.assertPlaced(5, List.of(1L, 2L, 3L));
   }
 
   @ParameterizedTest

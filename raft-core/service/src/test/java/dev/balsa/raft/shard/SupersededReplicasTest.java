@@ -80,6 +80,10 @@ class SupersededReplicasTest {
           .contains(ProblemKind.SUPERSEDED_REPLICA)
           .doesNotContain(ProblemKind.TWO_FOUNDINGS);
     }
+    assertThat(Diagnosis.of(List.of(HostReport.of(hosts.on(1))), List.of()).problems())
+        .map(Problem::summary)
+        .anyMatch(
+            text -> text.matches(".*old copy still runs on at least one host \\(member [23] .*"));
 
     crash(1, 2, 3, 4);
     start(2, 3);
