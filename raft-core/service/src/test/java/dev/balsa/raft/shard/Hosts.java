@@ -57,6 +57,9 @@ final class Hosts {
   /** Gets the id of a host that is about to start a replica. */
   LongConsumer beforeStart = id -> {};
 
+  /** The host whose state machines do not run; 0 for none. */
+  long heldApplies;
+
   Members founders = Members.of("1=m1", "2=m2", "3=m3");
   IntFunction<Leases> machines = Leases::new;
   boolean requiresAllFounders;
@@ -223,7 +226,8 @@ final class Hosts {
     int work = network.deliverOne() ? 1 : 0;
     for (RaftHost host : running.values()) {
       for (Agent agent : host.agents()) {
-        work += agent.doWork();
+        boolean isHeld = host.self().id() == heldApplies && agent.name().equals("apply");
+        work += isHeld ? 0 : agent.doWork();
       }
     }
     millis += work == 0 ? 10 : 0;

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Calls that would trade a healthy replica for an unhealthy one, or name a wrong address. */
 class OperatorSlipsTest {
@@ -30,6 +32,49 @@ class OperatorSlipsTest {
     hosts.assertRefused(hosts.on(2).move(SHARD, 3, 4), Reason.NO_QUORUM, detail);
     hosts.await(hosts.on(2).move(SHARD, 1, 4));
     hosts.assertPlaced(1, List.of(2L, 3L, 4L));
+  }
+
+  /** Holds a write back on a host that leads no group, and returns the two other hosts. */
+  private List<Long> delayOneReplica(long millis) {
+    List<Long> leaders = List.of(hosts.leader(), hosts.on(4).catalog().status().leader());
+    hosts.heldApplies =
+        LongStream.rangeClosed(1, 3).filter(id -> !leaders.contains(id)).findFirst().orElseThrow();
+    hosts.propose(leaders.get(0), new Leases.Add(1));
+    hosts.run(millis);
+    return LongStream.rangeClosed(1, 3).filter(id -> id != hosts.heldApplies).boxed().toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplicaThatIsMerelyBehindBlocksNoMoveOrResize(boolean isMove) {
+    List<Long> others = delayOneReplica(1_500);
+    long busy = hosts.heldApplies;
+    var change =
+        isMove
+            ? hosts.on(4).move(SHARD, others.get(0), 4)
+            : hosts.on(4).resize(SHARD, Set.of(busy, others.get(1)));
+    hosts.run(2_500);
+    assertThat(hosts.node(others.get(1)).status().membership().isVoter(others.get(0)))
+        .as("still a voter, while the other replica is behind")
+        .isFalse();
+    hosts.heldApplies = 0;
+    hosts.await(change);
+    hosts.assertPlaced(
+        1,
+        LongStream.rangeClosed(1, isMove ? 4 : 3)
+            .filter(id -> id != others.get(0))
+            .boxed()
+            .toList());
+  }
+
+  @Test
+  void aStalledReplicaBlocksMovesAndResizes() {
+    List<Long> others = delayOneReplica(6_000);
+    long stalled = hosts.heldApplies;
+    String detail = "host " + stalled + ": its disk is full or stalled, or its state machine";
+    hosts.assertRefused(hosts.on(4).move(SHARD, others.get(0), 4), Reason.NO_QUORUM, detail);
+    hosts.assertRefused(
+        hosts.on(4).resize(SHARD, Set.of(stalled, others.get(1))), Reason.NO_QUORUM, detail);
   }
 
   @Test
