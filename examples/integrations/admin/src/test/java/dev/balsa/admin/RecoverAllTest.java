@@ -33,7 +33,10 @@ class RecoverAllTest {
       Invocation.of(tool + "create 9 --hosts 3").exits(0);
       var host = cluster.host(1);
       host.shards.client(8).proposeOnce("first", 5L).get();
-      assertThat(Invocation.of(all).exits(0).column("group")).isEmpty();
+      // Fails if RecoverAll no longer recognizes the text of the planner's refusal.
+      Invocation healthy = Invocation.of(all).exits(0);
+      assertThat(healthy.column("group")).isEmpty();
+      assertThat(healthy.err()).contains("every group has a quorum");
 
       cluster.host(2).stop();
       cluster.host(3).stop();
