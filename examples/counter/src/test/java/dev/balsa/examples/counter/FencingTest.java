@@ -168,13 +168,13 @@ class FencingTest {
   @Test
   void addingAForcedFormerMemberStopsNobody() throws IOException {
     Server one = start(1);
-    Server two = start(2);
+    start(2);
     change(one, MembershipChange.none().remove(3));
     stopAll();
     offline("m3").forceMembership();
 
     one = start(1);
-    two = start(2);
+    Server two = start(2);
     start(3).awaitWrite();
     change(one, MembershipChange.none().addLearner(Member.of(3, address(3))));
     one.awaitRefusalsBy(3);

@@ -112,7 +112,7 @@ final class GroupView {
       }
       return new Step[] {
         recover.losing(
-            "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must stay stopped")
+            "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must be stopped first")
       };
     }
     if (shard != null && !service.hasCatalogLeader) {

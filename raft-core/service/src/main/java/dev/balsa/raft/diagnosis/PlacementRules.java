@@ -33,7 +33,8 @@ record PlacementRules(ServiceRules service, GroupView group) {
           || group.members().contains(each.host())
           || each.leads()) {
         continue;
-      } else if (each.last().index() == 0) {
+      }
+      if (each.last().index() == 0) {
         // Without the promotion, a forced group would count as healthy with its one voter.
         List<Action> actions =
             group.id == Shards.CATALOG_GROUP

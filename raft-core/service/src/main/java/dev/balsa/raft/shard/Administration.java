@@ -411,7 +411,7 @@ final class Administration {
 
   CompletableFuture<@Nullable Void> removeHost(long host) {
     return run(
-        task -> {
+        (Dispatcher.Task<@Nullable Void> task) -> {
           if (!catalog.removed.contains(host)) {
             cluster.requireHost(host);
             // A reachable learner can take the vote; the others do not count.

@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.shard.ShardInfo;
-import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
@@ -18,7 +17,6 @@ import org.jspecify.annotations.NullMarked;
 /** How every drill ends: the operator follows the diagnosis, and the cluster must become whole. */
 @NullMarked
 record Remedies(Deployment<?> world, DrillOperator operator, Advice advice) {
-  private static final long CATALOG = Shards.CATALOG_GROUP;
 
   void apply(Drills drill) {
     List<Long> shards = List.copyOf(world.operator.live);
