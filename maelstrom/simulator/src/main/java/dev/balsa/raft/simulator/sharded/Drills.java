@@ -322,6 +322,8 @@ public final class Drills {
       host.switchOn();
     }
     world.operator.live.stream().filter(shard -> !kept.contains(shard)).forEach(touched::add);
+    world.clients.onlyHost = survivor.id();
+    afterRecovery = () -> world.clients.onlyHost = 0;
     advice.expect(ProblemKind.NOT_ADMITTED);
   }
 

@@ -16,6 +16,9 @@ final class ShardCallers<R> extends Clients<Server<R>> {
   /** The shards that have answered a call. */
   final Set<Long> served = new TreeSet<>();
 
+  /** The cluster's only host, while the others wait to be admitted and so take no calls; or 0. */
+  long onlyHost;
+
   long uncheckedRejections;
   String lastFailure = "none";
 
@@ -29,6 +32,11 @@ final class ShardCallers<R> extends Clients<Server<R>> {
   @Override
   protected Operation<Server<R>, ?> next(SeededRandom own, long client, Server<R> at) {
     return draw(own, Deployment.pick(world.operator.live, own), at);
+  }
+
+  @Override
+  protected Server<R> pick(SeededRandom own) {
+    return onlyHost == 0 ? super.pick(own) : world.member(onlyHost);
   }
 
   /** Calls this shard once, beside the clients. */
