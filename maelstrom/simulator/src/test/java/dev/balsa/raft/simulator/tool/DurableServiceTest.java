@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -122,19 +123,30 @@ class DurableServiceTest {
 
   @Test
   void anInstallationThatDropsTheSessionsIsFound() {
-    assertThat(
-            failure(
-                () ->
-                    new DurableLedger() {
-                      @Override
-                      protected void installDatabase(Path directory, long index)
-                          throws IOException {
-                        super.installDatabase(directory, index);
-                        readSessionRows((key, value) -> deleteSessionRow(key));
-                        writePending();
-                      }
-                    }))
-        .hasMessageContaining("it has no rows at index");
+    Simulation<?> simulation =
+        simulation(
+            () ->
+                new DurableLedger() {
+                  @Override
+                  protected void installDatabase(Path directory, long index) throws IOException {
+                    super.installDatabase(directory, index);
+                    readSessionRows((key, value) -> deleteSessionRow(key));
+                    writePending();
+                  }
+                });
+    String refusal = "it has no rows at index";
+    String violation = "";
+    for (long seed = 1; seed <= 50 && !violation.contains(refusal); seed++) {
+      violation = Objects.requireNonNullElse(simulation.run(seed).violation(), "");
+      if (!violation.isEmpty() && !violation.contains(refusal)) {
+        // The comparison of states may find the missing rows before the library does.
+        assertThat(violation)
+            .as("seed %s", seed)
+            .contains("have different states", "right after installing a checkpoint")
+            .containsPattern("only member [0-9]+: session/");
+      }
+    }
+    assertThat(violation).contains(refusal);
   }
 
   @Test
