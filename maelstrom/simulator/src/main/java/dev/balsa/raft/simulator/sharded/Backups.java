@@ -118,9 +118,13 @@ final class Backups {
     }
   }
 
-  /** One call, during which an operation of the host's log fails, or its databases do. */
-  private void callWithDiskError(ShardEvent event, Server<?> host, AdminClient.Action action) {
+  /**
+   * One call, during which an operation of the host's log fails, or its databases do. Returns
+   * whether the call succeeded anyway.
+   */
+  private boolean callWithDiskError(ShardEvent event, Server<?> host, AdminClient.Action action) {
     boolean[] hasEnded = {false};
+    boolean[] isDone = {false};
     world.admin.once(
         () -> host,
         event.toString(),
@@ -137,10 +141,12 @@ final class Backups {
         failure -> {
           failure.ifPresent(any -> world.count(event, host.id()));
           hasEnded[0] = true;
+          isDone[0] = failure.isEmpty();
         });
     operator.briefly(() -> operator.await(() -> hasEnded[0]));
     host.hosted().isStorageFailing = false;
     host.disk().heal();
+    return isDone[0];
   }
 
   /** These calls fail with what the disk has thrown, which no other call may. */
@@ -170,10 +176,12 @@ final class Backups {
               setBack(shard);
               Server<?> host = world.member(Deployment.pick(info.replicas(), random));
               AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of());
-              if (mayFail && errors.oneIn(2)) {
-                callWithDiskError(ShardEvent.RESTORE_DISK_ERROR, host, restore);
-              } else if (operator.callOn(host, "restore " + shard, restore)
-                  == DrillOperator.Outcome.DONE) {
+              boolean isDone =
+                  mayFail && errors.oneIn(2)
+                      ? callWithDiskError(ShardEvent.RESTORE_DISK_ERROR, host, restore)
+                      : operator.callOn(host, "restore " + shard, restore)
+                          == DrillOperator.Outcome.DONE;
+              if (isDone) {
                 world.count(ShardEvent.RESTORE, host.id());
               }
             });
