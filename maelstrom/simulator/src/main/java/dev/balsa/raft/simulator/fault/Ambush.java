@@ -67,6 +67,10 @@ public final class Ambush {
   }
 
   private void onMark(String mark, long count, long member, @Nullable Watch replica) {
+    // Healing ends the faults one by one, and a resumed member can reach a mark before this ends.
+    if (!world.isOpen()) {
+      return;
+    }
     long now = world.scheduler().now();
     // A new mark does not wait, or frequent marks would crowd out the rare ones.
     boolean mayHit = count == 1 || (now >= quietUntil && count < FREQUENT * FREQUENT * FREQUENT);
