@@ -177,7 +177,7 @@ final class Backups {
               Server<?> host = world.member(Deployment.pick(info.replicas(), random));
               AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of());
               boolean isDone =
-                  mayFail && errors.oneIn(2)
+                  (mayFail && errors.oneIn(2))
                       ? callWithDiskError(ShardEvent.RESTORE_DISK_ERROR, host, restore)
                       : operator.callOn(host, "restore " + shard, restore)
                           == DrillOperator.Outcome.DONE;
