@@ -122,7 +122,16 @@ class SimulatedLedgerTest {
             return new LosesSessions();
           }
         };
-    assertThat(failureOf(swarm(buggy).seeds(MAX_SEEDS)))
+    // In some seeds the comparison of states finds the missing rows before the machine does.
+    String failure = "";
+    for (long seed = 1; seed <= MAX_SEEDS && !failure.contains("failed in install"); seed++) {
+      String violation = swarm(buggy).run(seed).violation();
+      if (violation != null) {
+        failure = violation;
+        assertThat(failure).containsAnyOf("it has no rows", "session row");
+      }
+    }
+    assertThat(failure)
         .contains("failed in install", "session table is inconsistent: it has no rows");
   }
 
