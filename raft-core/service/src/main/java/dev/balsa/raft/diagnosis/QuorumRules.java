@@ -111,16 +111,21 @@ record QuorumRules(ServiceRules service, GroupView group) {
     if (replica == null) {
       return !service.reports.containsKey(host) && !service.isDown(host);
     }
-    return replica.isOff() || (replica.isIntact() && !isEmptied(host));
+    return replica.isOff() ? !hasOtherDirectory(replica) : replica.isIntact() && !isEmptied(host);
   }
 
   private boolean isEmptied(long host) {
     ReplicaReport replica = group.furthest(each -> each.host() == host);
-    boolean isKnown = replica != null && replica.incarnation() != PartialReport.UNKNOWN_INCARNATION;
-    long bound = isKnown ? group.latest.members().getOrDefault(host, 0L) : 0;
     return replica == null
         || replica.members().isEmpty()
-        || (bound != 0 && bound != replica.incarnation())
+        || hasOtherDirectory(replica)
         || (replica.last().index() == 0 && !replica.isIntact());
+  }
+
+  /** Whether the replica is known to run on another directory than the one that is the member. */
+  private boolean hasOtherDirectory(ReplicaReport replica) {
+    long own = replica.incarnation();
+    long bound = group.latest.members().getOrDefault(replica.host(), 0L);
+    return own != 0 && own != PartialReport.UNKNOWN_INCARNATION && bound != 0 && bound != own;
   }
 }

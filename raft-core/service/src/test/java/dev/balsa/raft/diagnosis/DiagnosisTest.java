@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.zip.DeflaterOutputStream;
@@ -120,6 +121,49 @@ class DiagnosisTest {
     assertThat(only(three).alternatives())
         .extracting(Step::text)
         .containsExactly("balsa-admin replace 3 --group 1");
+  }
+
+  /** After a restore or a forcing, the survivor refuses hosts that start empty as founders. */
+  @Test
+  void aVoterThatFailedOnAnEmptyDirectoryDoesNotCountTowardTheQuorum() {
+    ReplicaReport survivor = replica(1, 1, THREE, false, "no-leader");
+    Diagnosis emptied = ofOneGroup(List.of(), survivor, failedEmpty(2), failedEmpty(3));
+    Problem first = emptied.problems().get(0);
+    assertThat(first.name()).isEqualTo("emptied-hosts");
+    assertThat(first.hosts()).containsExactly(2L, 3L);
+    assertThat(first.alternatives())
+        .singleElement()
+        .asString()
+        .contains("'wal force-membership DIR' on host 1");
+
+    Diagnosis intact =
+        ofOneGroup(
+            List.of(),
+            survivor,
+            replica(1, 2, THREE, false, "replica-failed"),
+            ReplicaReport.notRunning(1, 3, "it cannot start"));
+    assertThat(intact.problems()).extracting(Problem::name).doesNotContain("emptied-hosts");
+  }
+
+  private static ReplicaReport failedEmpty(long host) {
+    return new ReplicaReport(
+        1,
+        host,
+        200 + host,
+        Founding.NONE,
+        0,
+        Map.of(1L, 0L, 2L, 0L, 3L, 0L),
+        THREE,
+        List.of(),
+        EntryId.ZERO,
+        0,
+        false,
+        true,
+        false,
+        0,
+        List.of(),
+        List.of(),
+        Map.of("replica-failed", ""));
   }
 
   @Test
