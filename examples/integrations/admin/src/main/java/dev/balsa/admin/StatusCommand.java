@@ -52,12 +52,13 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
     int status = problems.stream().mapToInt(StatusCommand::exitStatus).max().orElse(0);
     int hosts = survey.newest().getHostsCount();
     show(
-        "%s: %s of %s hosts answer, and run %s groups"
+        "%s: %s of %s hosts answer, and run %s %s"
             .formatted(
                 problems.isEmpty() ? "healthy" : "not healthy",
                 hosts - survey.silent().size(),
                 hosts,
-                survey.replicas.size()),
+                survey.replicas.size(),
+                survey.replicas.size() == 1 ? "group" : "groups"),
         problems);
     return status;
   }

@@ -62,7 +62,8 @@ class StatusTest {
   void followsOneGroupFromHealthToSilence() throws Exception {
     cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
     awaitProblems();
-    assertThat(admin("status").exits(0).out()).startsWith("healthy: 3 of 3 hosts");
+    assertThat(admin("status").exits(0).out())
+        .isEqualToIgnoringNewLines("healthy: 3 of 3 hosts answer, and run 1 group");
 
     cluster.host(3).stop();
     awaitProblems("host-down");

@@ -120,9 +120,13 @@ final class HostFactory {
 
   private static Members founders(BalsaProperties properties, long id) {
     require(
-        properties.members().isEmpty() != properties.join().isEmpty(),
+        !properties.members().isEmpty() || !properties.join().isEmpty(),
         "balsa.members",
         "set either this, as in 1=host:port,2=host:port, or balsa.join");
+    require(
+        properties.members().isEmpty() || properties.join().isEmpty(),
+        "balsa.members",
+        "must be empty if balsa.join is set; to override a configuration file, pass --balsa.members=");
     Members founders =
         naming("balsa.members", () -> Members.of(properties.members().toArray(String[]::new)));
     require(

@@ -47,6 +47,7 @@ class PropertiesTest extends Applications {
         "balsa.data-dir=pom.xml|balsa.data-dir:",
         "balsa.data-dir=\"data\"|starts with a quote",
         "balsa.members=|balsa.members: set either",
+        "balsa.join=127.0.0.1:1|balsa.members: must be empty if balsa.join is set",
         "balsa.members=127.0.0.1:1|balsa.members: not a member",
         "balsa.members=1=127.0.0.1:0,2=127.0.0.1:7|balsa.members:",
         "balsa.node.request-timeout=5|balsa.node.request-timeout: requestTimeout must be at least",

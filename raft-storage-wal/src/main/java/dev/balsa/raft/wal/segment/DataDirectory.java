@@ -22,6 +22,9 @@ public final class DataDirectory {
   public static final String SNAPSHOTS = "snapshots";
   public static final String LOCK = "lock";
 
+  /** What the log's directory is called inside a member's data directory. */
+  private static final String USUAL_NAME = "wal";
+
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
   private DataDirectory() {}
@@ -45,7 +48,10 @@ public final class DataDirectory {
             config.directory()
                 + " is not empty and not a log: it holds "
                 + name
-                + ". Choose an empty directory");
+                + (names.contains(USUAL_NAME)
+                    ? ". If it is a member's data directory, its log is "
+                        + config.directory().resolve(USUAL_NAME)
+                    : ". Choose an empty directory"));
       }
     }
     return false;

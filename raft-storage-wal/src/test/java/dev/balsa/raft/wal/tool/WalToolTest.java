@@ -87,6 +87,17 @@ class WalToolTest {
     assertThat(log.resolve("recovery-staging")).doesNotExist();
   }
 
+  @Test
+  void namesTheLogOfADataDirectory() throws IOException {
+    Path data = Files.createDirectory(temporary.resolve("data"));
+    Files.createDirectory(data.resolve("machines"));
+    log = Files.move(log, data.resolve("wal"));
+    for (String command : List.of("compare", "force-membership", "verify")) {
+      assertThat(wal(command, data.toString())).isEqualTo(1);
+      assertThat(err).contains("its log is " + log).doesNotContain("Choose an empty directory");
+    }
+  }
+
   private int changing(String... arguments) {
     StringWriter text = new StringWriter();
     int status = WalTool.run(new PrintWriter(text), new PrintWriter(text), arguments);
