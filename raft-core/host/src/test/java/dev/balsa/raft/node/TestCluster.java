@@ -13,6 +13,7 @@ import dev.balsa.raft.spi.GroupWrite;
 import dev.balsa.raft.spi.LogIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -125,6 +126,15 @@ public final class TestCluster {
       }
     }
     throw new AssertionError("the cluster does not come to rest");
+  }
+
+  /** Advances the clock, and runs nothing. */
+  void pass(Duration time) {
+    nanos += time.toNanos();
+  }
+
+  long nanos() {
+    return nanos;
   }
 
   public void tick(int count) {

@@ -56,6 +56,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private final GroupHandle group;
   private final LeaderLinks links;
   private final LongSupplier anyTarget;
+  private final BatchDelay.Ticket delay;
   private final long requestTicks;
   private final GroupCore core;
   private final Endings<R> endings;
@@ -73,6 +74,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
 
   private long followed;
 
+  /** No command of this member's clients is committed beyond this index; 0 once it is applied. */
+  private long unapplied;
+
   private SoftState soft = new SoftState(RoleType.FOLLOWER, 0);
 
   GroupClients(
@@ -81,13 +85,15 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
       PeerReports reports,
       LeaderLinks links,
       ApplyLag lag,
-      LongSupplier anyTarget) {
+      LongSupplier anyTarget,
+      BatchDelay.Ticket delay) {
     GroupCore core = parts.core();
     this.context = context;
     this.parts = parts;
     this.group = parts.group();
     this.links = links;
     this.anyTarget = anyTarget;
+    this.delay = delay;
     this.requestTicks = HostSettings.requestTicks(context.options);
     this.core = core;
     this.endings = new Endings<>(context, parts.group().applies());
@@ -276,8 +282,8 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     proposer.release();
   }
 
-  /** Brings to the core what has gathered. */
-  void flush() {
+  /** Brings to the core what has gathered. If {@code mayDelay}, commands may wait for more. */
+  void flush(boolean mayDelay) {
     if (parts.self().isRemoved()) {
       refuseUnsent(Refusals.removed(core.status()));
     } else if (link != null && link.isOneWay(group.ticks())) {
@@ -287,9 +293,20 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
       }
       refuseUnsent(Refusals.leaderUnreachable(followed));
     }
-    proposer.flush();
+    if (!delay.maybeHold(mayDelay && proposer.hasSmallBatch())) {
+      flushProposals();
+    }
     reads.flush();
     checks.advance();
+  }
+
+  private void flushProposals() {
+    int waited = proposer.waitingCount();
+    boolean isFirst = !hasInFlight();
+    proposer.flush();
+    if (proposer.waitingCount() < waited && proposer.hasUncommitted()) {
+      delay.onSent(waited - proposer.waitingCount(), isFirst);
+    }
   }
 
   private void refuseUnsent(Refusal refusal) {
@@ -348,7 +365,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
 
   /** Whether something waits that {@link #flush} would try. */
   boolean canFlush() {
-    return proposer.canFlush() || reads.canFlush();
+    return (proposer.canFlush() && !delay.isHeld()) || reads.canFlush();
   }
 
   // ---------------------------------------------------------------- what becomes of it
@@ -365,7 +382,23 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   /** These entries are on their way to the state machine; returns who waits for which. */
   Proposal<R>[] onCommitted(List<Entry> entries) {
     changes.onCommitted(entries);
-    return proposer.onCommitted(entries);
+    Proposal<R>[] awaited = proposer.onCommitted(entries);
+    if (awaited != null) {
+      unapplied = entries.get(entries.size() - 1).index();
+    }
+    return awaited;
+  }
+
+  /** The state machine has applied everything up to here, and its clients have their results. */
+  void onApplied(long index) {
+    unapplied = index < unapplied ? unapplied : 0;
+    if (!hasInFlight()) {
+      delay.onAnswered();
+    }
+  }
+
+  private boolean hasInFlight() {
+    return unapplied != 0 || proposer.hasUncommitted();
   }
 
   /** A snapshot takes the place of everything up to {@code index}. */

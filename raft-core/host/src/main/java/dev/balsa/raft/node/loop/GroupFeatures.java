@@ -111,9 +111,10 @@ public final class GroupFeatures<R> {
     GroupParts<R> shared = new GroupParts<>(loop, core, applier, snapshots, self, pin, events);
     MemberQueries queries = new MemberQueries(context, core);
     this.lag = new ApplyLag(context, loop, core, queries);
+    BatchDelay.Ticket delay = host.batchDelay().new Ticket(loop::takePart);
     this.clients =
         new GroupClients<>(
-            context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget);
+            context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget, delay);
     this.sleep =
         new GroupSleep(context, loop, core, clock, host.hostLinks(), clients::isProbeAnswer);
     ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);

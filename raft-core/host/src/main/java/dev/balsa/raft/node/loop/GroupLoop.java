@@ -256,7 +256,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     catchUp();
   }
 
-  private void takePart() {
+  void takePart() {
     if (!isActive) {
       isActive = true;
       host.activate(this);
@@ -452,7 +452,8 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     }
     parts.beforeTick();
     passTime();
-    clients.flush();
+    // Only plain replication delays commands, so that no other request overtakes them.
+    clients.flush(!parts.areAllSubscribed());
     core.observe(context.clock);
     ready = core.takeReady();
     if (ready != null && !Replication.isPlain(ready)) {

@@ -60,6 +60,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   private final LoopEnding ending;
   private final Departures departures;
   private final ElectionPacer pacer;
+  private final BatchDelay batchDelay = new BatchDelay();
   private final TickWheel<GroupLoop<?>> wheel = new TickWheel<>();
   private final List<GroupLoop<?>> groups = new ArrayList<>();
   private List<GroupLoop<?>> active = new ArrayList<>();
@@ -115,7 +116,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
 
   @Override
   public long dueNanos() {
-    long timers = Math.min(delays.dueNanos(), balancer.dueNanos());
+    long timers = Math.min(batchDelay.dueNanos(), Math.min(delays.dueNanos(), balancer.dueNanos()));
     return context.state.terminated ? Long.MAX_VALUE : Math.min(tickDueNanos(), timers);
   }
 
@@ -169,6 +170,10 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
 
   ElectionPacer pacer() {
     return pacer;
+  }
+
+  BatchDelay batchDelay() {
+    return batchDelay;
   }
 
   HostLinks hostLinks() {
@@ -402,6 +407,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     long now = context.clock.nanoTime();
     passIdleTicks(now);
     ticksBefore = ticks;
+    batchDelay.beforeIteration(now);
     int work = completions.runAll();
     work += takeMessages();
     work += signals.runAll();
@@ -416,6 +422,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
     active = inTurn;
     inTurn = these;
     begin(these);
+    batchDelay.afterSending(now);
     if (isFirstLoop) {
       finishTogether(these);
     } else {

@@ -158,6 +158,7 @@ final class ReadyWork<R> implements LogWrite.Listener {
   void onApplied(long index) {
     isApplying = false;
     core.onApplied(index);
+    clients.onApplied(index);
     snapshots.onApplied(index);
   }
 

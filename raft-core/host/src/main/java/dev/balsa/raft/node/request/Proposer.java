@@ -32,6 +32,11 @@ import java.util.function.LongSupplier;
  * @param <R> what applying a command results in
  */
 public final class Proposer<R> {
+  /** From this many commands or bytes on, the fixed cost of a batch matters little. */
+  private static final int LARGE_BATCH = 16;
+
+  private static final int LARGE_BATCH_BYTES = 32 << 10;
+
   /** Commands sent to the leader; nothing is known of them until it answers. */
   private static final class Forwarded<R> {
     final Proposal<R>[] items;
@@ -83,7 +88,28 @@ public final class Proposer<R> {
   }
 
   public boolean isIdle() {
-    return waiting.isEmpty() && forwarded.isEmpty() && pending.isEmpty();
+    return waiting.isEmpty() && !hasUncommitted();
+  }
+
+  /** Whether a command has been appended or forwarded, and is not known to be committed. */
+  public boolean hasUncommitted() {
+    return !forwarded.isEmpty() || !pending.isEmpty();
+  }
+
+  public int waitingCount() {
+    return waiting.size();
+  }
+
+  /** Whether {@link #flush} would send a batch that is worth waiting for more commands. */
+  public boolean hasSmallBatch() {
+    if (!canFlush() || waiting.size() >= LARGE_BATCH) {
+      return false;
+    }
+    long bytes = 0;
+    for (Proposal<R> proposal : waiting) {
+      bytes += proposal.command.length;
+    }
+    return bytes < LARGE_BATCH_BYTES;
   }
 
   /** Whether something waits for the next tick to be tried again. */
