@@ -346,7 +346,8 @@ public final class RawNode {
    * Asks for a read index, here or from the leader. The answer comes as a {@link
    * dev.balsa.raft.model.ReadState} within an election timeout, always exactly one.
    *
-   * @param request a name that no read of this member waits under
+   * @param request an id that this member has never used; a duplicate of an old answer could
+   *     otherwise make the read stale
    * @return null if asked, else why not
    * @throws IllegalArgumentException if a read with this id has not been answered yet
    */
