@@ -42,7 +42,8 @@ public final class FoundingLevel implements GroupPart {
           "automatic replacement of lost state, repair from followers, a founding id if it was upgraded, group deletion, sleeping, membership changes from any member, log compaction for durable state machines",
           "exact expiry of idempotency keys and sessions, replicated time, application versions, lease reads",
           "recorded group settings and strict mode, rejected commands, record shapes, state checks, skipping an entry",
-          "migrations, corrected SQL values and rejections, restoring a deleted or live shard");
+          "migrations, corrected SQL values and rejections, restoring a deleted or live shard",
+          "ordered sessions, state checks of a derived state");
 
   private final HostContext context;
   private final PeerDirectory peers;
