@@ -4,6 +4,7 @@ package dev.balsa.raft.service;
 import static dev.balsa.raft.service.Deployment.IDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Deployment.Release;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RecordedLevelTest {
   private static final Release PLAIN = Release.of(String.class);
+  private static final int NEWEST = RaftHost.supportedFeatureLevel();
 
   private final Deployment group = new Deployment();
 
@@ -25,7 +27,7 @@ class RecordedLevelTest {
     Release release = new Release(PLAIN.commands(), 1, hasPreset, List.of(7L));
     IDS.forEach(id -> group.start(id, release));
     IDS.stream().map(id -> group.client(id).propose("a")).toList().forEach(group::await);
-    assertLevelsOfCommands(4, 4, 4);
+    assertLevelsOfCommands(NEWEST, NEWEST, NEWEST);
   }
 
   @ParameterizedTest
@@ -35,13 +37,26 @@ class RecordedLevelTest {
     long leader = group.leader();
     group.slowDown(100);
     var raise = group.nodes.get(leader).raiseFeatureLevel();
-    group.runUntil(() -> group.nodes.get(leader).status().membership().featureLevel() == 4);
+    group.runUntil(() -> group.nodes.get(leader).status().membership().featureLevel() == NEWEST);
     group.propose((leader + offsetFromLeader - 1) % 3 + 1, "after");
     group.await(raise);
-    assertLevelsOfCommands(0, 4);
+    assertLevelsOfCommands(0, NEWEST);
 
     IDS.forEach(id -> group.deploy(id, PLAIN));
-    assertLevelsOfCommands(0, 4);
+    assertLevelsOfCommands(0, NEWEST);
+  }
+
+  @Test
+  void aGroupAtLevelFourRecordsItAndThenEachRaise() {
+    upgradeFromLevelThree();
+    group.await(group.nodes.get(group.leader()).raiseFeatureLevelTo(4));
+    group.propose(1, "at four");
+    group.await(group.nodes.get(group.leader()).raiseFeatureLevel());
+    group.propose(1, "at the newest");
+    assertLevelsOfCommands(0, 4, NEWEST);
+
+    IDS.forEach(id -> group.deploy(id, PLAIN));
+    assertLevelsOfCommands(0, 4, NEWEST);
   }
 
   @Test
@@ -55,14 +70,14 @@ class RecordedLevelTest {
     IDS.forEach(id -> group.await(group.nodes.get(id).takeSnapshot()));
     IDS.forEach(group::crash);
     IDS.forEach(id -> group.start(id, PLAIN));
-    assertThat(group.onEach(node -> GroupSettings.of(node).featureLevel())).containsOnly(4);
+    assertThat(group.onEach(node -> GroupSettings.of(node).featureLevel())).containsOnly(NEWEST);
   }
 
   private void upgradeFromLevelThree() {
     group.level = 3;
     IDS.forEach(id -> group.start(id, PLAIN));
     group.run(5_000);
-    group.level = 4;
+    group.level = NEWEST;
     IDS.forEach(id -> group.deploy(id, PLAIN));
     group.propose(1, "before");
     group.run(1_000);
