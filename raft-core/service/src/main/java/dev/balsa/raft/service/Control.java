@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A typed machine's replicated time and application version, which share one session row, and its
@@ -229,6 +230,11 @@ final class Control implements MachineControl {
     } finally {
       isReading = false;
     }
+  }
+
+  @Override
+  public byte[] encodeResult(@Nullable Object result) {
+    return result == null ? new byte[0] : machine.encodeResult(result);
   }
 
   @Override

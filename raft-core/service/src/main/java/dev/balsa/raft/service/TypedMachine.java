@@ -40,6 +40,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   boolean hasUnfinishedBatch;
 
   private final Codec<C> commands;
+  private final Codec<R> storedResults;
   private long entryIndex;
 
   /** What {@link #apply(Object, long)} has thrown by its own fault; null between commands. */
@@ -56,7 +57,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         new Control(
             this,
             Shapes.of(DerivedCodecs.shapeOf(commands), DerivedCodecs.shapeOf(results), state));
-    this.table = new SessionTable<>(control.atVersionInUse(results));
+    this.storedResults = control.atVersionInUse(results);
+    this.table = new SessionTable<>(storedResults);
     this.skips = new Skips<>(table, control, commands);
   }
 
@@ -153,6 +155,11 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
               + " In Spring, move annotations such as @Async, @Timed and @Transactional to another bean, and exclude the machine from aspects");
     }
     return Optional.of(control);
+  }
+
+  @SuppressWarnings("unchecked") // the caller has it from this machine
+  final byte[] encodeResult(Object result) {
+    return storedResults.encode((R) result);
   }
 
   abstract void endBatch(long lastIndex) throws Exception;
