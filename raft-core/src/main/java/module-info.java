@@ -18,6 +18,8 @@ module dev.balsa.raft {
   exports dev.balsa.raft.spi;
   exports dev.balsa.raft.spi.dns;
   exports dev.balsa.raft.trace;
+  exports dev.balsa.raft.service.snapshot to
+      dev.balsa.raft.simulator;
   exports dev.balsa.raft.state to
       dev.balsa.raft.simulator;
 }

@@ -9,21 +9,12 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The codecs of the JDK's types. The formats are in docs/6-internals/session-format.md. */
+/** The codecs of the JDK's single values. The formats are in docs/6-internals/session-format.md. */
 @NullMarked
 final class BuiltInCodecs {
   private BuiltInCodecs() {}
@@ -108,69 +99,5 @@ final class BuiltInCodecs {
           }
         },
         in -> in.readBoolean() ? Optional.of(element.read(in)) : Optional.empty());
-  }
-
-  static Codec<List<Object>> list(Codec<Object> element) {
-    return Codec.of(
-        (values, out) -> {
-          out.writeInt(values.size());
-          for (Object value : values) {
-            element.write(nonNull(value), out);
-          }
-        },
-        in -> {
-          List<Object> values = new ArrayList<>(); // not presized: the count may be corrupt
-          for (int left = Encoding.readCount(in); left > 0; left--) {
-            values.add(element.read(in));
-          }
-          return Collections.unmodifiableList(values);
-        });
-  }
-
-  static Codec<Set<Object>> set(Codec<Object> element) {
-    Codec<List<Object>> list = list(element);
-    return Codec.of(
-        (values, out) -> {
-          // Sorted for the same reason as a map.
-          List<byte[]> sorted =
-              values.stream()
-                  .map(value -> element.encode(nonNull(value)))
-                  .sorted(Arrays::compareUnsigned)
-                  .toList();
-          out.writeInt(sorted.size());
-          for (byte[] bytes : sorted) {
-            out.write(bytes);
-          }
-        },
-        in -> Collections.unmodifiableSet(new LinkedHashSet<>(list.read(in))));
-  }
-
-  static Codec<Map<Object, Object>> map(Codec<Object> keys, Codec<Object> values) {
-    return Codec.of(
-        (map, out) -> {
-          // Iteration order differs between JVMs, and a retry must have the same bytes.
-          Map<byte[], Object> sorted = new TreeMap<>(Arrays::compareUnsigned);
-          map.forEach((key, value) -> sorted.put(keys.encode(nonNull(key)), nonNull(value)));
-          out.writeInt(sorted.size());
-          for (Map.Entry<byte[], Object> entry : sorted.entrySet()) {
-            out.write(entry.getKey());
-            values.write(entry.getValue(), out);
-          }
-        },
-        in -> {
-          Map<Object, Object> map = new LinkedHashMap<>();
-          for (int left = Encoding.readCount(in); left > 0; left--) {
-            map.put(keys.read(in), values.read(in));
-          }
-          return Collections.unmodifiableMap(map);
-        });
-  }
-
-  private static <V> V nonNull(@Nullable V element) {
-    if (element == null) {
-      throw new IllegalArgumentException(
-          "a list, set or map contains null; use Optional for a value that may be absent");
-    }
-    return element;
   }
 }

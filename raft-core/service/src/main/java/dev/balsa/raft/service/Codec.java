@@ -126,8 +126,17 @@ public interface Codec<T> {
    * types, generic records, primitives and their wrappers, {@code String}, {@code byte[]}, {@code
    * UUID}, {@code BigDecimal}, {@code BigInteger}, {@code Instant}, {@code Duration}, {@code
    * LocalDate}, {@code LocalTime}, {@code LocalDateTime}, {@code Optional}, {@code List}, {@code
-   * Set} and {@code Map}; none may be null. Decoded collections are unmodifiable, and sets and maps
-   * do not keep their order. {@code Void.class} gives a codec for results that are always null.
+   * Set} and {@code Map}; none may be null. {@code Void.class} gives a codec for results that are
+   * always null.
+   *
+   * <p>In a command or result, a {@code Set} or {@code Map} is sorted by its encoded keys. To keep
+   * the order, declare {@code LinkedHashSet}, {@code LinkedHashMap}, {@code SortedSet}, {@code
+   * SortedMap} (or their navigable and tree types), {@code Deque} or {@code ArrayDeque}. A sorted
+   * one must use the natural order. A snapshot also keeps the order of each {@code Set} and {@code
+   * Map} that defines one.
+   *
+   * <p>{@link TypedStateMachine#restoreState} gets collections that it may keep and change. Other
+   * decoded collections are unmodifiable, or new objects if their type has no such view.
    *
    * <p>Subtypes and enum constants are stored by simple name, components by position. So you may
    * add and reorder subtypes and constants, rename components, and append components that are

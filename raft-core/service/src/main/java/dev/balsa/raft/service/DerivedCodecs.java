@@ -5,6 +5,7 @@ import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shape.Kind;
 import dev.balsa.raft.service.shape.Shape.Part;
+import dev.balsa.raft.service.snapshot.SnapshotMode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -65,10 +66,15 @@ final class DerivedCodecs {
         : Shape.OPAQUE;
   }
 
-  private record Derived(Codec<Object> codec, Shape shape) {
+  /** Whether Balsa has made this codec, so that equal values are known to give equal bytes. */
+  static boolean isDerivedOrBuiltIn(Codec<?> codec) {
+    return codec instanceof Root || List.of(Codec.LONG, Codec.STRING, Codec.BYTES).contains(codec);
+  }
+
+  private record Derived(Codec<Object> codec, Shape shape, boolean isComparable) {
     @SuppressWarnings("unchecked") // each codec is only given values of the type it was derived for
-    static Derived of(Codec<?> codec, Kind kind, String name, List<Part> parts) {
-      return new Derived((Codec<Object>) codec, new Shape(kind, name, parts));
+    static Derived of(Class<?> type, Codec<?> codec, Shape shape) {
+      return new Derived((Codec<Object>) codec, shape, Comparable.class.isAssignableFrom(type));
     }
   }
 
@@ -136,18 +142,19 @@ final class DerivedCodecs {
   private @Nullable Derived ofGeneric(ParameterizedType type, Map<Type, Derived> variables) {
     Class<?> raw = (Class<?>) type.getRawType();
     Type[] arguments = type.getActualTypeArguments();
-    if (raw == List.class || raw == Set.class || raw == Map.class || raw == Optional.class) {
+    String container = raw == Optional.class ? "Optional" : CollectionCodecs.nameOf(raw);
+    if (container != null) {
       List<Derived> of = Arrays.stream(arguments).map(each -> derive(each, variables)).toList();
-      Codec<Object> first = of.get(0).codec;
+      if (CollectionCodecs.isSorted(raw) && !of.get(0).isComparable) {
+        throw unsupported(type, arguments[0].getTypeName() + " is not Comparable");
+      }
+      List<Codec<Object>> codecs = of.stream().map(Derived::codec).toList();
       Codec<?> codec =
-          switch (raw.getSimpleName()) {
-            case "List" -> BuiltInCodecs.list(first);
-            case "Set" -> BuiltInCodecs.set(first);
-            case "Map" -> BuiltInCodecs.map(first, of.get(1).codec);
-            default -> BuiltInCodecs.optional(first);
-          };
+          raw == Optional.class
+              ? BuiltInCodecs.optional(codecs.get(0))
+              : CollectionCodecs.of(raw, codecs);
       List<Part> parts = of.stream().map(each -> new Part("", 1, each.shape)).toList();
-      return Derived.of(codec, Kind.CONTAINER, raw.getSimpleName(), parts);
+      return Derived.of(raw, codec, new Shape(Kind.CONTAINER, container, parts));
     }
     Map<Type, Derived> bound = new HashMap<>();
     for (int i = 0; raw.isRecord() && i < arguments.length; i++) {
@@ -165,7 +172,9 @@ final class DerivedCodecs {
       Codec<?> codec = BuiltInCodecs.of(type);
       // A primitive and its wrapper have one encoding, and so one shape.
       String name = MethodType.methodType(type).wrap().returnType().getSimpleName();
-      return codec == null ? null : Derived.of(codec, Kind.SCALAR, name, List.of());
+      return codec == null
+          ? null
+          : Derived.of(type, codec, new Shape(Kind.SCALAR, name, List.of()));
     }
     // The nesting depth of a recursive value is up to its sender, and could overflow the stack.
     if (!enclosing.add(type)) {
@@ -198,7 +207,7 @@ final class DerivedCodecs {
     } catch (NoSuchMethodException | InaccessibleObjectException e) {
       throw unsupported(type, "its module does not open its package to dev.balsa.raft");
     }
-    Object[] defaults = defaults(type, parts);
+    requireDefaults(type, parts);
     int required = (int) parts.stream().filter(part -> part.since() == 1).count();
     Codec<Object> codec =
         Codec.of(
@@ -210,6 +219,9 @@ final class DerivedCodecs {
                   && (parts.get(count - 1).since() > Encoding.version()
                       || Defaults.isDefault(component(accessors.get(count - 1), value)))) {
                 count--;
+              }
+              if (count < components.length && SnapshotMode.isWriting()) {
+                reportDropped(accessors.subList(count, components.length), value);
               }
               out.writeByte(count);
               for (int i = 0; i < count; i++) {
@@ -223,9 +235,10 @@ final class DerivedCodecs {
                     "%s has %s components, but the stored value has %s"
                         .formatted(type.getSimpleName(), components.length, count));
               }
-              Object[] values = defaults.clone();
-              for (int i = 0; i < count; i++) {
-                values[i] = codecs.get(i).read(in);
+              Object[] values = new Object[components.length];
+              for (int i = 0; i < values.length; i++) {
+                Codec<Object> part = codecs.get(i);
+                values[i] = i < count ? part.read(in) : defaultOf(parts.get(i).shape(), part);
               }
               try {
                 return constructor.newInstance(values);
@@ -233,12 +246,30 @@ final class DerivedCodecs {
                 throw failure(type, e);
               }
             });
-    return Derived.of(codec, Kind.RECORD, type.getSimpleName(), parts);
+    return Derived.of(type, codec, new Shape(Kind.RECORD, type.getSimpleName(), parts));
   }
 
-  /** Null for each component without {@link Since}. */
-  private static Object[] defaults(Class<?> type, List<Part> parts) {
-    Object[] defaults = new Object[parts.size()];
+  /** Reports the components that have a value although the snapshot leaves them out. */
+  private static void reportDropped(List<Method> omitted, Object owner) throws IOException {
+    for (Method accessor : omitted) {
+      Object value = nullableComponent(accessor, owner);
+      if (value != null && !Defaults.isDefault(value)) {
+        SnapshotMode.onDropped(owner.getClass().getSimpleName() + "." + accessor.getName());
+      }
+    }
+  }
+
+  /** The value of a component that the stored record lacks. */
+  private static Object defaultOf(Shape shape, Codec<Object> codec) throws IOException {
+    Object shared = Defaults.of(shape);
+    if (shared != null && !(shape.kind() == Kind.CONTAINER && SnapshotMode.isRestoring())) {
+      return shared;
+    }
+    // The machine may change this collection, so each record needs its own. Zeros decode as empty.
+    return codec.read(new DataInputStream(new Encoding.Input(new byte[Integer.BYTES])));
+  }
+
+  private static void requireDefaults(Class<?> type, List<Part> parts) {
     for (int i = 0; i < parts.size(); i++) {
       Part part = parts.get(i);
       String name = type.getSimpleName() + "." + part.name();
@@ -247,17 +278,13 @@ final class DerivedCodecs {
             "%s follows a component marked @Since(%s); add new components at the end, in the order of their versions"
                 .formatted(name, parts.get(i - 1).since()));
       }
-      if (part.since() > 1) {
-        Object absent = Defaults.of(part.shape());
-        if (absent == null) {
-          throw new IllegalArgumentException(
-              "%s is marked @Since, but %s has no default for older data; use Optional<%2$s>"
-                  .formatted(name, part.shape().name()));
-        }
-        defaults[i] = absent;
+      Shape shape = part.shape();
+      if (part.since() > 1 && shape.kind() != Kind.CONTAINER && Defaults.of(shape) == null) {
+        throw new IllegalArgumentException(
+            "%s is marked @Since, but %s has no default for older data; use Optional<%2$s>"
+                .formatted(name, shape.name()));
       }
     }
-    return defaults;
   }
 
   private Derived ofComponent(RecordComponent component, Map<Type, Derived> variables) {
@@ -274,13 +301,17 @@ final class DerivedCodecs {
     }
   }
 
-  private static Object component(Method accessor, Object owner) throws IOException {
-    Object value;
+  private static @Nullable Object nullableComponent(Method accessor, Object owner)
+      throws IOException {
     try {
-      value = accessor.invoke(owner);
+      return accessor.invoke(owner);
     } catch (ReflectiveOperationException e) {
       throw failure(owner.getClass(), e);
     }
+  }
+
+  private static Object component(Method accessor, Object owner) throws IOException {
+    Object value = nullableComponent(accessor, owner);
     if (value == null) {
       throw new IOException(
           "%s.%s is null; use Optional for a value that may be absent"
@@ -319,7 +350,7 @@ final class DerivedCodecs {
               named(type, codecs, subtype.getSimpleName()).write(value, out);
             },
             in -> named(type, codecs, in.readUTF()).read(in));
-    return Derived.of(codec, Kind.SEALED, type.getSimpleName(), parts);
+    return Derived.of(type, codec, new Shape(Kind.SEALED, type.getSimpleName(), parts));
   }
 
   private static void collectSubtypes(Class<?> type, Map<String, Class<?>> subtypes) {
@@ -347,7 +378,7 @@ final class DerivedCodecs {
         constants.keySet().stream()
             .map(name -> new Part(name, RequiredVersions.ofField(type, name), Shape.OPAQUE))
             .toList();
-    return Derived.of(codec, Kind.ENUM, type.getSimpleName(), parts);
+    return Derived.of(type, codec, new Shape(Kind.ENUM, type.getSimpleName(), parts));
   }
 
   private static <V> V named(Class<?> type, Map<String, V> known, String name) throws IOException {

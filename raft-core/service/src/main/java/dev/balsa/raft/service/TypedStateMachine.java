@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -11,7 +12,12 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An in-memory state machine with typed commands, results and state. Its snapshots include the
@@ -25,9 +31,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
+  private static final Logger LOG = LoggerFactory.getLogger(TypedStateMachine.class);
   private static final int VERSION = 1;
 
   private final Codec<S> states;
+
+  /** Used by the threads that write snapshots. */
+  private final Set<String> reportedComponents = ConcurrentHashMap.newKeySet();
 
   /** Takes the codecs of the commands, the results and the state. */
   protected TypedStateMachine(Codec<C> commands, Codec<R> results, Codec<S> states) {
@@ -37,11 +47,15 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   /**
    * The current state, as an immutable value or a copy: another thread encodes it while further
-   * commands are applied.
+   * commands are applied. Copy nested collections too. With a derived codec, maps and sets keep the
+   * order that they have here; {@code Map.copyOf} and {@code Set.copyOf} lose it.
    */
   protected abstract S state();
 
-  /** Replaces the whole state, at a start or when this member lags too far behind. */
+  /**
+   * Replaces the whole state, at a start or when this member lags too far behind. With a derived
+   * codec, the machine may keep and change the collections in {@code state}, at any depth.
+   */
   protected abstract void restoreState(S state);
 
   @Override
@@ -52,7 +66,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   @Override
   public final Snapshot snapshot() {
     Map<byte[], byte[]> rows = table.rows.copy();
-    S state = state();
+    Snapshot view = stateView();
     int version = control.appliedVersion;
     return stream -> {
       DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
@@ -62,7 +76,19 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
         Encoding.writeBytes(row.getKey(), out);
         Encoding.writeBytes(row.getValue(), out);
       }
-      // Members that run older code may receive this snapshot.
+      out.flush();
+      for (String component : SnapshotMode.write(view, stream)) {
+        warnOfDropped(component, version);
+      }
+    };
+  }
+
+  private Snapshot stateView() {
+    S state = state();
+    int version = control.appliedVersion;
+    return stream -> {
+      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+      // Members that run older code must be able to read these bytes, or to compare theirs.
       int previous = Encoding.swapVersion(version);
       try {
         states.write(state, out);
@@ -73,13 +99,31 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     };
   }
 
+  private void warnOfDropped(String component, int version) {
+    if (reportedComponents.add(component)) {
+      LOG.warn(
+          "the snapshot of {} leaves out the value of {}, because its @Since is above the group's application version {}. A member that restores the snapshot will differ from the others. Fill the component only once version() has reached its @Since, or in a migration",
+          getClass().getName(),
+          component,
+          version);
+    }
+  }
+
+  /**
+   * A view of the state alone, in which the order of a {@code Map} or {@code Set} does not count.
+   * Null if the user has written the codec, whose bytes may depend on the replica's history.
+   */
+  final @Nullable Snapshot derivedState() {
+    return DerivedCodecs.isDerivedOrBuiltIn(states) ? stateView() : null;
+  }
+
   @Override
   public final void restore(InputStream stream) throws IOException {
     DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
     SessionRows rows = readSessions(in);
     control.load(rows);
     control.settings.onState();
-    S state = states.read(in);
+    S state = SnapshotMode.read(() -> states.read(in));
     Encoding.requireEnd(in);
     restoreState(state);
     table.restore(rows);

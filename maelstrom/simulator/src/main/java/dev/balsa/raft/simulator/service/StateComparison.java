@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.service;
 
+import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.simulator.time.Digests;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.spi.StateMachine;
@@ -122,7 +123,7 @@ public final class StateComparison {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     StateMachine.Snapshot snapshot = machine.snapshot();
     try {
-      snapshot.writeTo(bytes);
+      SnapshotMode.writeSorted(snapshot, bytes);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
