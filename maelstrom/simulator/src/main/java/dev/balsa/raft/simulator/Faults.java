@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.cluster.Focus;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Lulls;
@@ -252,8 +251,7 @@ public final class Faults {
    */
   public SortedSet<String> features(long seed) {
     SortedSet<String> names = new TreeSet<>();
-    features(SeededRandom.ofSeed(Reruns.original(seed)))
-        .forEach(feature -> names.add(feature.toString()));
+    features(SeededRandom.ofSeed(seed)).forEach(feature -> names.add(feature.toString()));
     return names;
   }
 

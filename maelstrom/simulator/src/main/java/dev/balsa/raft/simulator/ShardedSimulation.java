@@ -4,7 +4,6 @@ package dev.balsa.raft.simulator;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
 import dev.balsa.raft.simulator.nemesis.Nemesis;
@@ -168,7 +167,7 @@ public final class ShardedSimulation<R> {
   /** Runs one seed, and returns its result also if it violates a property. */
   public SeedResult run(long seed) {
     Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
-    SeededRandom chance = SeededRandom.ofSeed(Reruns.original(seed));
+    SeededRandom chance = SeededRandom.ofSeed(seed);
     ShardedRun<R> run =
         new ShardedRun<>(chance, faults.settings(chance), first, release, specification);
     Cluster<?> cluster = run.cluster();
@@ -180,7 +179,6 @@ public final class ShardedSimulation<R> {
       run.setUp(shards);
       if (cluster.verdict().violation() == null) {
         nemesis.begin();
-        nemesis.aim(seed);
         run.begin(duration.toMillis(), nemesis.anyOf(FaultKind.turbulence()));
         nemesis.run(duration.toNanos());
       }

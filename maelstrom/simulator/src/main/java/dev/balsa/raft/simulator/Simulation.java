@@ -5,7 +5,6 @@ import dev.balsa.raft.checker.Budget;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.cluster.World;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.mistake.Fleet;
 import dev.balsa.raft.simulator.nemesis.Ending;
@@ -143,11 +142,7 @@ public final class Simulation<R> {
     return this;
   }
 
-  /**
-   * The first of these seeds, 1 by default; the others follow it. After the first 20, up to a
-   * quarter give way to reruns of earlier seeds with a fault aimed at a rare situation. Those have
-   * seeds of 19 digits, which replay like any other.
-   */
+  /** The first of these seeds, 1 by default; the others follow it. */
   public Simulation<R> firstSeed(long firstSeed) {
     this.firstSeed = firstSeed;
     return this;
@@ -220,7 +215,7 @@ public final class Simulation<R> {
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
     Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
-    SeededRandom chance = SeededRandom.ofSeed(Reruns.original(seed));
+    SeededRandom chance = SeededRandom.ofSeed(seed);
     List<Strike> strikes = faults.draw(chance, duration.toNanos());
     Set<Feature> features = faults.settings(chance);
     if (faults.playsOperator()) {
@@ -248,7 +243,6 @@ public final class Simulation<R> {
     try (machines) {
       world.begin();
       nemesis.begin();
-      nemesis.aim(seed);
       world.operator().begin();
       nemesis.run(duration.toNanos());
       new Ending<>(world, nemesis).check();

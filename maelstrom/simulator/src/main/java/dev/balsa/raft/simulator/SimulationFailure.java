@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.simulator.check.Verdict;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -34,9 +33,8 @@ public final class SimulationFailure extends AssertionError {
   static SimulationReport check(long firstSeed, int seeds, LongFunction<SeedResult> run) {
     Long only = Long.getLong(Simulation.SEED_PROPERTY);
     SimulationReport report = SimulationReport.NONE;
-    Reruns reruns = new Reruns();
     for (int i = 0; i < (only == null ? seeds : 1); i++) {
-      SeedResult result = run.apply(only == null ? reruns.seedAt(firstSeed + i) : only);
+      SeedResult result = run.apply(only == null ? firstSeed + i : only);
       if (result.violation() != null) {
         try {
           throw new SimulationFailure(result, Simulation.write(result));
@@ -46,7 +44,6 @@ public final class SimulationFailure extends AssertionError {
         }
       }
       report = report.plus(result);
-      reruns.add(firstSeed + i, result.marks(), i, report.marks());
     }
     return report;
   }

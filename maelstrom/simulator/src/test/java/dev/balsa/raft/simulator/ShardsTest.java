@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.tool.Ledger;
 import java.time.Duration;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The default swarm creates, stops, deletes and readmits groups. */
+/** A focused profile creates, stops, deletes and readmits groups. */
 @Tag("slow")
 class ShardsTest {
   private static final Pattern ENDED = Pattern.compile("(\\w+) ended\\W+group \\d+$");
@@ -27,6 +26,7 @@ class ShardsTest {
     Simulation<?> simulation =
         Simulation.of(Ledger::new)
             .workload(Ledger::put)
+            .faults(Faults.swarm().focusedOn("group-churn"))
             .duration(Duration.ofSeconds(20))
             .trace(
                 line -> {
@@ -35,10 +35,8 @@ class ShardsTest {
                     succeeded.add(call.group(1));
                   }
                 });
-    for (long seed = 1; seed <= 160 && !succeeded.containsAll(CALLS); seed++) {
-      if (SeededRandom.ofSeed(seed).fork("shards").oneIn(4)) {
-        assertThat(simulation.run(seed).violation()).as("seed %d", seed).isNull();
-      }
+    for (long seed = 1; seed <= 40 && !succeeded.containsAll(CALLS); seed++) {
+      assertThat(simulation.run(seed).violation()).as("seed %d", seed).isNull();
     }
     assertThat(succeeded).containsAll(CALLS);
   }

@@ -7,7 +7,8 @@ import org.jspecify.annotations.NullMarked;
 /** The area of the library that a run concentrates on. It sets how the shards are treated. */
 @NullMarked
 public enum Focus {
-  NONE(400, 12, 15, 80, 8, 50, 0),
+  /** A run without further groups. */
+  NONE(0, 0, 0, 0, 0, 0, 0),
   SESSIONS(100, 100, 400, 2_000, 100, 100, 1_000),
   DURABLE(150, 15, 60, 400, 50, 20, 2_000),
   GROUP_CHURN(100, 20, 30, 400, 60, 40, 2_000),

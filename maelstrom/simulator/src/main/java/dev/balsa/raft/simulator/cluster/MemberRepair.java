@@ -169,7 +169,7 @@ public final class MemberRepair {
     if (status.phase() == RepairStatus.Phase.BLOCKED) {
       world.marks().on(Situation.BLOCKED);
     } else if (status.phase() == RepairStatus.Phase.REPAIRED) {
-      world.marks().on(status.group() > Observed.GROUP ? Situation.OTHER_GROUP : markOf(status));
+      world.marks().on(markOf(status));
     }
   }
 

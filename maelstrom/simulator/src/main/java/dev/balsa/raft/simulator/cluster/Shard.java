@@ -47,9 +47,6 @@ final class Shard {
   private ShardReplica evicted;
   private boolean removesFirst;
 
-  /** Whether all replicas have been bound at feature level 1, which their repair needs. */
-  private boolean isBound;
-
   private Phase phase = Phase.SERVING;
   private long readmittedAt;
   private long lastFaultAt;
@@ -63,7 +60,7 @@ final class Shard {
     this.chance = world.chance().fork("shard", group);
     this.idlePeriods = new IdlePeriods(world.chance().fork("idle periods", group), focus);
     Members founders = World.membersOf(hosts.stream().mapToLong(SimulatedMember::id));
-    boolean isDurable = focus == Focus.DURABLE || (focus != Focus.NONE && chance.oneIn(3));
+    boolean isDurable = focus == Focus.DURABLE || chance.oneIn(3);
     for (SimulatedMember<?> host : hosts) {
       replicas.add(
           new ShardReplica(
@@ -97,7 +94,7 @@ final class Shard {
 
   /** Stops or deletes the replica within moments. */
   private void maybeAmbush(ShardReplica replica, int oneIn) {
-    if (focus != Focus.NONE && chance.oneIn(oneIn)) {
+    if (chance.oneIn(oneIn)) {
       world.schedule(
           chance.logUniform(10_000, MAX_AMBUSH_NANOS),
           () -> {
@@ -147,7 +144,7 @@ final class Shard {
   void advance() {
     boolean isOpen = world.isOpen();
     boolean disturbs = mayDisturb();
-    if (replicas.stream().anyMatch(ShardReplica::isLost) || (world.repairs() && !isRepairable())) {
+    if (replicas.stream().anyMatch(ShardReplica::isLost)) {
       if (phase != Phase.DELETING) {
         world.marks().on(Excuse.GROUP_DELETED);
       }
@@ -207,15 +204,6 @@ final class Shard {
     return clients.hasServed(evicted, readmittedAt) && evicted.isBoundVoter();
   }
 
-  /**
-   * The oracle watches the main group only, so a shard is kept while one replica at most is hit.
-   */
-  private boolean isRepairable() {
-    long hit = replicas.stream().filter(ShardReplica::needsRepair).count();
-    isBound |= hit == 0 && replicas.stream().allMatch(ShardReplica::isBoundVoter);
-    return hit <= (isBound ? 1 : 0);
-  }
-
   private void advance(ShardReplica replica, boolean isOpen) {
     ShardReplica.Run run = replica.run();
     if (phase == Phase.DELETING) {
@@ -273,7 +261,7 @@ final class Shard {
 
   /** Returns whether the eviction has begun. */
   private boolean maybeEvict(ShardReplica victim) {
-    if (world.repairs() || phase != Phase.SERVING || replicas.size() < 3 || !haveAllServed(0)) {
+    if (phase != Phase.SERVING || replicas.size() < 3 || !haveAllServed(0)) {
       return false;
     }
     phase = Phase.EVICTING;

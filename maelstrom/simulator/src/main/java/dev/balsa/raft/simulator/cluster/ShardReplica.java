@@ -11,7 +11,6 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
-import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -55,8 +54,6 @@ final class ShardReplica {
   private final int paddingBytes;
   private ReplicaPromises promises;
   private Stored stored = Stored.UNKNOWN;
-  private Observed directory;
-  private boolean needsRepair;
   private boolean wasReadmitted;
   private long downUntil;
   private int starts;
@@ -82,32 +79,19 @@ final class ShardReplica {
       Consumer<ShardReplica> onCheckpoint) {
     this.world = world;
     this.member = member;
-    this.directory = member.observed();
     this.group = group;
     this.founders = founders;
     this.safety = safety;
     this.chance = world.chance().fork("shard", group).fork("replica", member.id());
     this.isDurable = isDurable;
     this.onCheckpoint = onCheckpoint;
-    this.paddingBytes = world.focus() == Focus.NONE ? 0 : MAX_PADDING_BYTES >> (group % 4);
+    this.paddingBytes = MAX_PADDING_BYTES >> (group % 4);
     this.promises = new ReplicaPromises(safety, member.id());
   }
 
   /** Whether the member may rightly have lost writes, or is gone: it takes no further calls. */
   boolean isLost() {
-    return world.repairs()
-        ? member.hasStopped() || member.disk().isForgetful()
-        : !world.isSound(member.id());
-  }
-
-  /** Whether the host's disk had a fault, and this replica is not known to vote again. */
-  boolean needsRepair() {
-    if (!world.isSound(member.id()) || !member.observed().equals(directory)) {
-      needsRepair = true;
-    } else if (needsRepair && isBoundVoter()) {
-      needsRepair = member.host().repairs().stream().anyMatch(repair -> repair.group() == group);
-    }
-    return needsRepair;
+    return !world.isSound(member.id());
   }
 
   /** Whether a committed configuration of feature level 1 names this directory as a voter. */
@@ -138,11 +122,6 @@ final class ShardReplica {
       run = null;
       stoppedRun = null;
       database = null;
-      if (!member.observed().equals(directory)) {
-        directory = member.observed();
-        stored = Stored.UNKNOWN;
-        needsRepair = true;
-      }
       requireStored();
     }
     return pending == 0;
@@ -216,7 +195,7 @@ final class ShardReplica {
     if (event instanceof TraceEvent.Started started) {
       starts++;
       snapshotIndex = started.snapshot().index();
-      if (needsRepair || !world.isSound(member.id())) {
+      if (isLost()) {
         // It may rightly have forgotten anything.
         promises = new ReplicaPromises(safety, member.id());
       }

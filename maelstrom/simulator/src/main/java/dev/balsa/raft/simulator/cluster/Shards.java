@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.cluster;
 
 import dev.balsa.raft.message.Message;
 import dev.balsa.raft.simulator.check.Observed;
-import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.trace.TraceEvent;
 import java.util.ArrayList;
@@ -13,9 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Creates and deletes further groups on the members' hosts, in every run with a {@link Focus} and
- * in a quarter of the others with mixed faults. They share log, transport and workers with the main
- * group, whose checkers must not notice.
+ * Creates and deletes further groups on the members' hosts, in a run with a {@link Focus} and
+ * without repair. They share log, transport and workers with the main group, whose checkers must
+ * not notice. The sharded profiles cover the repair of several groups.
  */
 @NullMarked
 public final class Shards {
@@ -32,11 +31,7 @@ public final class Shards {
   Shards(World<?> world) {
     this.world = world;
     this.chance = world.chance().fork("shards");
-    this.isEnabled =
-        world.focus() != Focus.NONE
-            || (chance.oneIn(world.repairs() ? 2 : 4)
-                && !world.hasOneKindOfFault()
-                && world.setup().wiring().equals(Wiring.STRAIGHT));
+    this.isEnabled = world.focus() != Focus.NONE && !world.repairs();
   }
 
   boolean isEnabled() {
@@ -55,14 +50,7 @@ public final class Shards {
         chance.between(0, world.isOpen() ? world.focus().stepNanos : HEALED_STEP_NANOS),
         this::look);
     long existing = shards.values().stream().filter(shard -> !shard.isGone()).count();
-    // A deletion before any group has its level would leave the hosts at level 1, without the
-    // preset.
-    boolean isTooEarly = world.options().strict() && world.needsAllFounders();
-    if (isTooEarly && world.isOpen() && world.focus().maxShards() > 0) {
-      world.marks().on(Excuse.GROUP_POSTPONED);
-    } else if (world.isOpen()
-        && existing < world.focus().maxShards()
-        && chance.oneIn(world.focus() == Focus.NONE ? 8 : 2)) {
+    if (world.isOpen() && existing < world.focus().maxShards() && chance.oneIn(2)) {
       create();
     }
     shards.values().forEach(shard -> shard.advance());
@@ -71,15 +59,11 @@ public final class Shards {
   private void create() {
     List<SimulatedMember<?>> hosts = new ArrayList<>(world.survivors());
     hosts.removeIf(host -> !world.isSound(host.id()));
-    int size =
-        chance.oneIn(world.focus() == Focus.NONE ? 4 : 12) && !world.repairs()
-            ? (int) chance.between(1, 2)
-            : 3;
+    int size = chance.oneIn(12) ? (int) chance.between(1, 2) : 3;
     while (hosts.size() > size) {
       hosts.remove(chance.below(hosts.size()));
     }
-    // The sole voter of any group cannot be repaired, and one of two soon becomes that.
-    if (hosts.size() >= (world.repairs() ? 3 : 1)) {
+    if (!hosts.isEmpty()) {
       long group = Observed.GROUP + 1 + shards.size();
       shards.put(group, new Shard(world, group, hosts));
     }

@@ -113,8 +113,7 @@ public final class SimulatedMember<R> extends Machine {
 
   @Override
   public Membership membership() {
-    // During a replacement a host's groups bind different directories, and it lets either in.
-    return repairs() && world.shards().isEnabled() ? Membership.NONE : view().membership();
+    return view().membership();
   }
 
   public Status status() {

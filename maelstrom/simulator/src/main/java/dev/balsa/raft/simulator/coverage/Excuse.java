@@ -36,7 +36,6 @@ public enum Excuse {
   STOPPED_AT_FAILURE("the simulator restarted a replica that an injected failure had stopped"),
   READY_AGAIN("a leader was ready twice in one term after an injected failure"),
   FOUNDER_SPARED("a founder was spared a fault because the founding still needed it"),
-  GROUP_POSTPONED("no further group was created before the first had its feature level"),
   IDLE_CHECK_DELAYED("late messages changed an idle replica's leader and put off its check"),
   RESTORED_STATE_CHECK("the entry of a state check was not compared after a restore"),
   SECOND_FOUNDING("founders that could not know of the group founded it again and took writes"),

@@ -20,7 +20,6 @@ public enum Situation {
   QUORUM_CORRUPT("a quorum has corrupt data at once"),
   SET_ASIDE("corrupt files are set aside"),
   LOG_REPLACED("a log that has lost its state is set aside"),
-  OTHER_GROUP("a further group is repaired"),
   CORRUPT_TRANSFER("a snapshot is corrupted in transfer"),
   COPY_DETECTED("an older copy is detected"),
   LOST_ENTRIES("a leader learns of lost entries"),

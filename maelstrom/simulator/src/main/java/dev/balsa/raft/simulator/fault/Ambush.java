@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator.fault;
 
 import dev.balsa.raft.node.RaftNode;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.coverage.Situation;
 import dev.balsa.raft.simulator.disk.Watch;
 import dev.balsa.raft.simulator.host.Cluster;
@@ -12,14 +11,12 @@ import dev.balsa.raft.wal.sim.CrashMode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Attaches a fault to some marks: a member that reaches one, or its leader, fails within a few
- * events. It draws and schedules nothing until then, so a {@linkplain Reruns rerun} equals its
- * original up to the mark.
+ * events.
  */
 @NullMarked
 public final class Ambush {
@@ -33,7 +30,6 @@ public final class Ambush {
 
   private final Cluster<?> world;
   private final SeededRandom chance;
-  private final Predicate<String> picks;
 
   /** Each ends an isolation, a pause or the listening. */
   private final List<Runnable> releases = new ArrayList<>();
@@ -43,20 +39,14 @@ public final class Ambush {
 
   private boolean hasEnded;
 
-  private Ambush(Cluster<?> world, SeededRandom chance, Predicate<String> picks) {
+  private Ambush(Cluster<?> world, SeededRandom chance) {
     this.world = world;
     this.chance = chance;
-    this.picks = picks;
   }
 
-  /** Picks a fifth of all marks. */
+  /** Picks a fifth of all marks; returns what ends it. */
   public static Runnable begin(Cluster<?> world, SeededRandom chance) {
-    return at(world, chance, mark -> chance.fork(mark).oneIn(PICK_ONE_IN));
-  }
-
-  /** Aims at these marks; returns what ends it. */
-  public static Runnable at(Cluster<?> world, SeededRandom chance, Predicate<String> picks) {
-    Ambush ambush = new Ambush(world, chance, picks);
+    Ambush ambush = new Ambush(world, chance);
     ambush.releases.add(world.triggers().listen(ambush::onMark));
     return ambush::end;
   }
@@ -74,7 +64,9 @@ public final class Ambush {
     long now = world.scheduler().now();
     // A new mark does not wait, or frequent marks would crowd out the rare ones.
     boolean mayHit = count == 1 || (now >= quietUntil && count < FREQUENT * FREQUENT * FREQUENT);
-    if (mayHit && picks.test(mark) && chance.oneIn(1 + count * count / (FREQUENT * FREQUENT))) {
+    if (mayHit
+        && chance.fork(mark).oneIn(PICK_ONE_IN)
+        && chance.oneIn(1 + count * count / (FREQUENT * FREQUENT))) {
       quietUntil = now + chance.between(world.timeouts(2), world.timeouts(8));
       Machine machine = world.member(member);
       // Only this fault can land in the midst of the current event.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.nemesis;
 
-import dev.balsa.raft.simulator.coverage.Reruns;
-import dev.balsa.raft.simulator.fault.Ambush;
 import dev.balsa.raft.simulator.fault.Fault;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Machine;
@@ -90,13 +88,6 @@ public final class Nemesis {
       if (!strike.kind().isProcedure()) {
         world.schedule(strike.atNanos(), () -> begin(strike));
       }
-    }
-  }
-
-  /** Attaches a fault to the mark that the seed of a {@linkplain Reruns rerun} names. */
-  public void aim(long seed) {
-    if (strikes.stream().anyMatch(strike -> strike.kind() == FaultKind.AMBUSH)) {
-      lasting.add(Ambush.at(world, SeededRandom.ofSeed(seed), mark -> Reruns.aimsAt(seed, mark)));
     }
   }
 

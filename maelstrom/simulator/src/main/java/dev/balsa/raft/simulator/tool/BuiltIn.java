@@ -2,7 +2,6 @@
 package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.Simulation;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.Digests;
 import java.util.Set;
@@ -31,7 +30,7 @@ public enum BuiltIn {
    */
   public static BuiltIn inSwarm(long seed) {
     // Mixed, because profiles take turns by the seed's remainder.
-    return switch (Math.floorMod(Digests.mix(Reruns.original(seed)), 8)) {
+    return switch (Math.floorMod(Digests.mix(seed), 8)) {
       case 0 -> DURABLE;
       case 2 -> SESSIONS;
       default -> PLAIN;

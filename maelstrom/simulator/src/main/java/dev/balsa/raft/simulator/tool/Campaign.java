@@ -3,7 +3,6 @@ package dev.balsa.raft.simulator.tool;
 
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.SimulationReport;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.io.IOException;
 import java.io.Reader;
@@ -21,12 +20,7 @@ final class Campaign {
   private static final String FAULT = "fault.";
   private static final String MARK = "mark.";
   private static final String FIRST_SEED = "firstSeed.";
-  private static final String ORIGIN = "origin.";
-  private static final String ATTEMPTS = "attempts.";
-  private static final String RERUN = "rerun.";
 
-  private final Reruns reruns = new Reruns();
-  private final boolean hasReruns;
   private final Path file;
   private final String profile;
   private SimulationReport report = SimulationReport.NONE;
@@ -44,11 +38,9 @@ final class Campaign {
    * @param file where it is kept; null for nowhere
    * @param profile the name of what is run
    * @param first the first seed, unless the file says how far it is
-   * @param hasReruns false if profiles take turns, because each is to have its turn
    * @throws IOException if the file cannot be read, or is of another profile
    */
-  Campaign(Path file, String profile, long first, boolean hasReruns) throws IOException {
-    this.hasReruns = hasReruns;
+  Campaign(Path file, String profile, long first) throws IOException {
     this.file = file;
     this.profile = profile;
     this.next = first;
@@ -66,16 +58,6 @@ final class Campaign {
     return next;
   }
 
-  /** Whether the results so far decide what runs in the place of this seed. */
-  boolean isPlanned(long place) {
-    return !hasReruns || place - next < Reruns.lead(report.seeds());
-  }
-
-  /** This seed, or the rerun that replaces it. */
-  long seedAt(long place) {
-    return reruns.seedAt(place);
-  }
-
   /** The first seed that reached this mark; null if the state file did not record it. */
   Long firstSeedOf(String mark) {
     return firstSeeds.get(mark);
@@ -89,9 +71,6 @@ final class Campaign {
     report = report.plus(result);
     result.marks().forEach(mark -> firstSeeds.putIfAbsent(mark, result.seed()));
     cpuNanos += nanos;
-    if (hasReruns) {
-      reruns.add(next, result.marks(), report.seeds() - 1, report.marks());
-    }
     next++;
   }
 
@@ -107,9 +86,6 @@ final class Campaign {
     next = number(state, "next");
     cpuNanos = number(state, "cpuNanos");
     firstSeeds.putAll(numbers(state, FIRST_SEED));
-    reruns.origins.putAll(numbers(state, ORIGIN));
-    reruns.attempts.putAll(numbers(state, ATTEMPTS));
-    reruns.planned.putAll(numbers(state, RERUN));
     report =
         new SimulationReport(
             number(state, "seeds"),
@@ -172,19 +148,7 @@ final class Campaign {
     state.setProperty("leaders", Long.toString(report.leaders()));
     state.setProperty("crashes", Long.toString(report.crashes()));
     state.setProperty("uncheckedRejections", Long.toString(report.uncheckedRejections()));
-    Map.of(
-            FAULT,
-            report.faults(),
-            MARK,
-            report.marks(),
-            FIRST_SEED,
-            firstSeeds,
-            ORIGIN,
-            reruns.origins,
-            ATTEMPTS,
-            reruns.attempts,
-            RERUN,
-            reruns.planned)
+    Map.of(FAULT, report.faults(), MARK, report.marks(), FIRST_SEED, firstSeeds)
         .forEach((prefix, all) -> all.forEach((name, n) -> state.put(prefix + name, n.toString())));
     if (file.getParent() != null) {
       Files.createDirectories(file.getParent());

@@ -20,20 +20,16 @@ final class Jobs implements AutoCloseable {
   private final ArrayDeque<CompletableFuture<SeedResult>> begun = new ArrayDeque<>();
   private final LongFunction<SeedResult> run;
   private final ExecutorService threads;
-  private final Campaign campaign;
   private final int count;
   private final long end;
   private long next;
 
-  /**
-   * Runs the campaign's seeds up to, and without, {@code end}. The caller adds each result to it.
-   */
-  Jobs(int count, Campaign campaign, long end, LongFunction<SeedResult> run) {
+  /** Runs the seeds from {@code first} up to, and without, {@code end}. */
+  Jobs(int count, long first, long end, LongFunction<SeedResult> run) {
     this.run = run;
     this.threads = Executors.newFixedThreadPool(count, Jobs::daemon);
-    this.campaign = campaign;
     this.count = count;
-    this.next = campaign.next();
+    this.next = first;
     this.end = end;
   }
 
@@ -45,8 +41,8 @@ final class Jobs implements AutoCloseable {
   }
 
   boolean hasNext() {
-    while (begun.size() < AHEAD * count && next < end && campaign.isPlanned(next)) {
-      long seed = campaign.seedAt(next++);
+    while (begun.size() < AHEAD * count && next < end) {
+      long seed = next++;
       begun.add(CompletableFuture.supplyAsync(() -> run.apply(seed), threads));
     }
     return !begun.isEmpty();

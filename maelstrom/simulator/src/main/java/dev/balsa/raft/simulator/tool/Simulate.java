@@ -9,7 +9,6 @@ import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationReport;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.coverage.Marks;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.nemesis.ProfileAliases;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -268,7 +267,7 @@ public final class Simulate implements Callable<Integer> {
 
   /** What goes wrong in this seed. */
   private Profile profile(long seed) {
-    return profiles.get(Math.floorMod(Reruns.original(seed), profiles.size()));
+    return profiles.get(Math.floorMod(seed, profiles.size()));
   }
 
   private Duration duration(Profile profile) {
@@ -365,7 +364,7 @@ public final class Simulate implements Callable<Integer> {
   private int many() throws IOException {
     String lasting = duration == null ? "" : " " + duration;
     String name = profileName + lasting + (subject == null ? "" : " " + className);
-    Campaign campaign = new Campaign(resume, name, firstSeed, profiles.size() == 1);
+    Campaign campaign = new Campaign(resume, name, firstSeed);
     SeedResult failed = carryOn(campaign);
     reportUnexpectedMarks(campaign.report().marks().keySet(), campaign::firstSeedOf);
     if (failed != null) {
@@ -397,7 +396,7 @@ public final class Simulate implements Callable<Integer> {
     Progress progress = new Progress(err(), campaign, end);
     long saveAt = System.nanoTime() + SAVE_EVERY_NANOS;
     long counted = cpuNanos();
-    try (Jobs seeds = new Jobs(jobs, campaign, end, this::run)) {
+    try (Jobs seeds = new Jobs(jobs, campaign.next(), end, this::run)) {
       while (seeds.hasNext()) {
         SeedResult result = seeds.next();
         if (result.violation() != null) {

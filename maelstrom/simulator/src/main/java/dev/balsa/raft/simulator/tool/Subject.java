@@ -6,7 +6,6 @@ import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
-import dev.balsa.raft.simulator.coverage.Reruns;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
@@ -49,7 +48,7 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
 
   /** A third of those seeds reach it by a rolling upgrade. */
   private boolean upgrades() {
-    return version() > 1 && SeededRandom.ofSeed(Reruns.original(seed)).fork("upgrade").oneIn(3);
+    return version() > 1 && SeededRandom.ofSeed(seed).fork("upgrade").oneIn(3);
   }
 
   private ShardedSimulation<?> builtInSharded() {

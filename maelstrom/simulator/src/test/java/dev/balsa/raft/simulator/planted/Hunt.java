@@ -225,7 +225,6 @@ final class Hunt {
   }
 
   private Find find(String broken, String profile, long seed, Duration spent) {
-    // A rerun's seed is recorded in the same way, so that it is replayed first the next time.
     long seeds = seed - FIRST_SEED + 1;
     long seconds = Math.max(1, spent.toSeconds());
     return new Find(change.id(), change.story(), broken, profile, seeds, seconds);

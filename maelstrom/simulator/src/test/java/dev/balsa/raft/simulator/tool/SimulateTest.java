@@ -136,7 +136,7 @@ class SimulateTest {
 
   @Test
   @Tag("slow")
-  void seedsAndRerunsAreTheSameWithJobsAfterAResumeAndAlone(@TempDir Path directory) {
+  void seedsAreTheSameWithJobsAfterAResumeAndAlone(@TempDir Path directory) {
     String common = "--duration 3 --hashes --seeds ";
     assertThat(simulate((common + 30).split(" "))).isZero();
     String alone = withoutTimes(out.toString());
@@ -148,15 +148,9 @@ class SimulateTest {
     assertThat(simulate((common + 30 + resume).split(" "))).isZero();
     assertThat(alone).endsWith(withoutTimes(out.toString()));
 
-    String[] rerun =
-        alone
-            .lines()
-            .filter(line -> line.matches("\\d{19} .*"))
-            .findFirst()
-            .orElseThrow()
-            .split(" ");
-    assertThat(simulate("--duration", "3", "--seed", rerun[0])).isZero();
-    assertThat(lastLine()).isEqualTo("trace hash " + rerun[1]);
+    String[] last = alone.lines().toList().get(29).split(" ");
+    assertThat(simulate("--duration", "3", "--seed", last[0])).isZero();
+    assertThat(lastLine()).isEqualTo("trace hash " + last[1]);
   }
 
   @Test
