@@ -257,6 +257,24 @@ groups:
           description: "Check the disk, also if the repair has finished."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#corruption"
 
+      # The window spans the preset's 6 hours between two checks.
+      - alert: BalsaStatesMayDiffer
+        expr: sum by (job) (increase(balsa_state_check_warnings_total[7h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: state() differed between replicas in the last 7 hours"
+          description: "Run balsa-admin check to find the group. balsa-admin status does not show this."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#differing-states"
+
+      - alert: BalsaLeaderCallbackFailing
+        expr: sum by (job) (increase(balsa_leader_callback_failures_total[10m])) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: onLeaderReady or onLeaderLost keeps throwing"
+          description: "Leader-only work may not be running. The hosts' logs have the exception."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#leader-callbacks"
+
       - alert: BalsaOverloaded
         expr: rate(balsa_proposals_shed_total[5m]) + rate(balsa_requests_refused_total[5m]) > 0
         for: 15m

@@ -415,6 +415,18 @@ public final class RawNode {
   }
 
   /**
+   * As {@link #campaign}, but a leader steps down first. It lets the only voter, which cannot
+   * transfer leadership, begin a new term. A leader that may not campaign stays the leader.
+   */
+  public void stepDownAndCampaign() {
+    if (trace != null) {
+      trace.on(new TraceEvent.CampaignAsked());
+    }
+    raft.wake();
+    raft.elections().stepDownAndCampaign();
+  }
+
+  /**
    * Hands leadership to {@code target} (dissertation, section 3.10).
    *
    * @param target a voter, or 0 for whichever is furthest

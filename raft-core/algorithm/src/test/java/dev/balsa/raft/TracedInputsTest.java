@@ -67,6 +67,7 @@ class TracedInputsTest {
     heard(TraceEvent.Forwarded.class, node -> node.forward(request, commands));
     heard(TraceEvent.ReadAsked.class, node -> node.readIndex(request));
     heard(TraceEvent.CampaignAsked.class, RawNode::campaign);
+    heard(TraceEvent.CampaignAsked.class, RawNode::stepDownAndCampaign);
     heard(TraceEvent.TransferAsked.class, node -> node.transferLeadership(2));
     heard(TraceEvent.StorageFull.class, node -> node.storageFull(true));
     heard(TraceEvent.InflightLimits.class, node -> node.setInflightLimits(1, 1));

@@ -61,7 +61,7 @@ final class PodAdmission implements AutoCloseable {
     members.members().stream().map(Member::id).filter(members::isVoter).forEach(voters::add);
     int last =
         members.members().stream().mapToInt(each -> Pod.ordinalOf(each.id())).max().orElse(0);
-    for (int pod = 0; pod <= last + Pod.LOOKAHEAD && main.readyTerm() != 0; pod++) {
+    for (int pod = 0; pod <= last + Pod.LOOKAHEAD && main.servingTerm() != 0; pod++) {
       long id = self.id(pod);
       String address = self.address(pod);
       try {

@@ -194,6 +194,9 @@ class MonitoringTest {
     causes.put("BalsaHostRestarting", Map.of(UP, "1x30 0 1 0 1 0 1x4"));
     causes.put("BalsaServiceDown", Map.of(series("groups"), "2 stale"));
     causes.put("BalsaCorruptionFound", Map.of(series("corruptions_found_total"), "0 1+0x39"));
+    causes.put("BalsaStatesMayDiffer", Map.of(series("state_check_warnings_total"), "0 1+0x39"));
+    causes.put(
+        "BalsaLeaderCallbackFailing", Map.of(series("leader_callback_failures_total"), "0+1x40"));
     causes.put("BalsaOverloaded", Map.of(series("proposals_shed_total"), "0+9x40"));
     causes.put("BalsaRemoteOverloaded", Map.of(series("remote_overloaded_total"), "0+9x40"));
     causes.put(

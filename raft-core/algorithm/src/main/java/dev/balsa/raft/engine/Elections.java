@@ -271,6 +271,16 @@ public final class Elections {
     }
   }
 
+  /** As {@link #campaign}, also for a leader. */
+  public void stepDownAndCampaign() {
+    // An only voter that stepped down and could not campaign would leave the group without a
+    // leader.
+    if (role instanceof Leader && mayCampaign()) {
+      becomeFollower(term, 0);
+    }
+    campaign();
+  }
+
   /** The leader hands over: no pre-vote, for the leader is known to be alive and willing. */
   void onTimeoutNow(TimeoutNow message) {
     // Only the leader that this member follows may ask for it: a forged or delayed one would

@@ -92,6 +92,7 @@ final class HostCalls {
     add("forwardNoCopy/2", raw -> raw.forwardNoCopy(REQUEST, COMMANDS));
     add("readIndex/1", raw -> raw.readIndex(REQUEST));
     add("campaign/0", RawNode::campaign);
+    add("stepDownAndCampaign/0", RawNode::stepDownAndCampaign);
     add("hastenElection/0", RawNode::hastenElection);
     for (long id : IDS) {
       add("transferLeadership/1", raw -> raw.transferLeadership(id));

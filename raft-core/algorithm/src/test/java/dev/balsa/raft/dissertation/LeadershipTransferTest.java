@@ -227,4 +227,21 @@ class LeadershipTransferTest {
     assertThat(cluster.leader().id()).isEqualTo(3);
     assertThat(cluster.node(3).commands()).contains("a");
   }
+
+  @Test
+  void theOnlyVoterStepsDownForANewTermOnlyIfItMayCampaign() {
+    TestNode only = TestNode.member(1, 1).start().campaign();
+    only.raw().stepDownAndCampaign();
+    assertThat(only.settle().leads()).isTrue();
+    assertThat(only.term()).isEqualTo(2);
+
+    only.raw().setForgottenLog(TestNode.id(9, 9));
+    only.raw().stepDownAndCampaign();
+    assertThat(only.settle().leads()).isTrue();
+    assertThat(only.term()).isEqualTo(2);
+
+    TestNode follower = TestNode.member(1, 3).start();
+    follower.raw().stepDownAndCampaign();
+    assertThat(follower.role()).isEqualTo(RoleType.PRE_CANDIDATE);
+  }
 }

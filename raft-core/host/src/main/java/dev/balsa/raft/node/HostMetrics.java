@@ -181,11 +181,19 @@ public final class HostMetrics {
   /** State checks that this member ran to their end. */
   public final Counter stateChecks;
 
+  /** State checks run here in which {@code state()} differed, without being binding. */
+  public final Counter stateCheckWarnings;
+
   /** Bytes hashed for state checks. */
   public final Counter stateCheckBytes;
 
   /** Commands skipped here under {@link NodeOptions#automaticSkipsPerMinute()}. */
   public final Counter automaticSkips;
+
+  /**
+   * Calls of {@link NodeListener#onLeaderReady} or {@link NodeListener#onLeaderLost} that threw.
+   */
+  public final Counter leaderCallbackFailures;
 
   /** Bytes of snapshots written here. */
   public final Counter snapshotBytesWritten;
@@ -263,8 +271,10 @@ public final class HostMetrics {
     entriesRepaired = new Counter(meters.entriesRepaired);
     bytesScrubbed = new Counter(meters.bytesScrubbed);
     stateChecks = new Counter(meters.stateChecks);
+    stateCheckWarnings = new Counter(meters.stateCheckWarnings);
     stateCheckBytes = new Counter(meters.stateCheckBytes);
     automaticSkips = new Counter(meters.automaticSkips);
+    leaderCallbackFailures = new Counter(meters.leaderCallbackFailures);
     snapshotBytesWritten = new Counter(meters.snapshotBytesWritten);
     checkpointsMade = new Counter(meters.checkpointsMade);
     checkpointBytesSent = new Counter(meters.checkpointBytesSent);

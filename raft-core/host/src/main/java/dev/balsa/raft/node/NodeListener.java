@@ -11,7 +11,7 @@ import dev.balsa.raft.model.SoftState;
  *
  * <p><b>Threads.</b> Called by the group's loop, {@link #onFatal} by the first one, and {@link
  * #onLeaderReady} and {@link #onLeaderLost} by the apply worker; must not block. An exception stops
- * the group that it concerns.
+ * the group that it concerns, unless a method says otherwise.
  */
 public interface NodeListener {
   /** A listener that does not care. */
@@ -27,6 +27,11 @@ public interface NodeListener {
    * before {@code start} or {@code group} has returned the node, and before the future of {@code
    * groupAsync} or {@code joinAsync} completes; pass the node to the listener through a future that
    * exists before that call. A term that ends sooner gets neither callback.
+   *
+   * <p>An exception is logged and counted in {@link HostMetrics#leaderCallbackFailures}. The member
+   * then calls {@link #onLeaderLost} and transfers leadership; an only voter begins a new term. If
+   * this call fails again, the member first waits 2, 4 and up to 32 election timeouts. The group
+   * serves requests meanwhile.
    */
   default void onLeaderReady(long group, long term) {}
 
@@ -34,7 +39,9 @@ public interface NodeListener {
    * Follows each {@link #onLeaderReady} exactly once, before the group's next one: when this member
    * steps down or is removed, and when the group or its host stops or fails. Called by the apply
    * worker before {@link RaftNode#terminated} completes; after {@link RaftHost#abort}, by its
-   * executor, when the state machine may still be in use.
+   * executor, when the state machine may still be in use. It also follows an {@code onLeaderReady}
+   * that has thrown, so it must cope with work that was only partly started. An exception is logged
+   * and counted, and otherwise ignored.
    */
   default void onLeaderLost(long group, long term) {}
 

@@ -113,19 +113,6 @@ class LeaderTermTest {
   }
 
   @Test
-  void aReadyCallbackThatThrowsFailsTheGroupAndIsFollowedByLost() {
-    TestMember next = cluster.other(leader);
-    next.onReady =
-        ready -> {
-          throw new IllegalStateException("broken job");
-        };
-    leader.node().transferLeadership(next.id);
-    cluster.tick(2);
-    assertThat(next.node().state()).isEqualTo(NodeState.FAILED);
-    assertThat(next.leaderEvents).containsExactly("ready " + (term + 1), "lost " + (term + 1));
-  }
-
-  @Test
   void aFencedProposalIsNotForwarded() {
     CompletableFuture<?> atFollower =
         cluster.other(leader).node().proposeAsLeader(term, command("a"));

@@ -31,6 +31,7 @@ public final class TestMember implements NodeListener {
   public final List<Long> removedFrom = new ArrayList<>();
   final List<String> leaderEvents = new ArrayList<>();
   LongConsumer onReady = term -> {};
+  LongConsumer onLost = term -> {};
   Runnable onRoleChange = () -> {};
   Throwable fatal;
   boolean requiresAllFounders;
@@ -159,6 +160,7 @@ public final class TestMember implements NodeListener {
   @Override
   public void onLeaderLost(long group, long term) {
     leaderEvents.add("lost " + term);
+    onLost.accept(term);
   }
 
   @Override

@@ -276,7 +276,7 @@ record Cluster(
 
   /** Only a leader can change the members while a founder has never started. */
   CompletableFuture<Membership> changeMembers(MembershipChange change) {
-    return node.readyTerm() != 0
+    return node.servingTerm() != 0
         ? node.changeMembership(change)
         : node.requestMembershipChange(change);
   }

@@ -52,7 +52,7 @@ final class HostSteps implements Dispatcher.Follower {
         && members.contains(cluster.self())
         && !members.clientAddress(cluster.self()).equals(Optional.of(clientAddress))) {
       change = change.updateClientAddress(members, cluster.self(), clientAddress);
-    } else if (cluster.node().readyTerm() != 0) {
+    } else if (cluster.node().servingTerm() != 0) {
       change = withRoles(change, members);
     }
     if (!isChanging && !change.steps().isEmpty()) {
@@ -93,7 +93,7 @@ final class HostSteps implements Dispatcher.Follower {
   }
 
   private void maybeStartMove() {
-    if (isStartingMove || cluster.node().readyTerm() == 0) {
+    if (isStartingMove || cluster.node().servingTerm() == 0) {
       return;
     }
     for (long host : catalog.draining) {

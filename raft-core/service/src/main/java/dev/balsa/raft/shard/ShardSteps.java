@@ -78,7 +78,7 @@ final class ShardSteps {
   /** Whether it has another founding, or is a target that leads by the log of an earlier stay. */
   boolean hasOtherHistory() {
     Status status = node.status();
-    return (node.readyTerm() != 0 && isTargetBehind())
+    return (node.servingTerm() != 0 && isTargetBehind())
         || (shard.phase() != Phase.CREATING
             && status.membership().founding().isCommittedAt(status.hardState().commit())
             && inventory.configuration().isUnrelatedTo(own()));
@@ -88,7 +88,7 @@ final class ShardSteps {
   @Nullable CompletableFuture<?> next() {
     Status status = node.status();
     boolean isTarget = shard.move().to() == cluster.self();
-    boolean leads = node.readyTerm() != 0 && (shard.phase() == Phase.CREATING || !isOutdated());
+    boolean leads = node.servingTerm() != 0 && (shard.phase() == Phase.CREATING || !isOutdated());
     if (keepsInventory && shard.phase() != Phase.CREATING) {
       boolean isEmpty =
           lacksData(status)
@@ -245,7 +245,7 @@ final class ShardSteps {
               boolean isConfirmed =
                   current.operation() == shard.operation()
                       && current.phase() == shard.phase()
-                      && node.readyTerm() == before.hardState().term()
+                      && node.servingTerm() == before.hardState().term()
                       && now.membership().id().equals(before.membership().id());
               return onlyIf(isConfirmed, () -> step.apply(now));
             });

@@ -13,6 +13,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NanoClock;
+import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
@@ -53,6 +54,7 @@ final class Hosts {
   final Map<Long, String> addresses = new TreeMap<>();
   final Map<Long, MemoryLogEngine> disks = new TreeMap<>();
   Consumer<NodeOptions.Builder> options = builder -> {};
+  NodeListener listener = NodeListener.NONE;
 
   /** Gets the id of a host that is about to start a replica. */
   LongConsumer beforeStart = id -> {};
@@ -102,6 +104,7 @@ final class Hosts {
         RaftHost.manualBuilder(clock)
             .storage(disks.computeIfAbsent(id, any -> TestCluster.disk(id, 100 * id)))
             .transport(transports.get(id))
+            .listener(listener)
             .requireAllFounders(requiresAllFounders)
             .options(builder -> options.accept(builder.trailingEntries(0).repair(true)))
             .build();

@@ -94,6 +94,6 @@ public record LocalGroups(
 
   /** The client address of the group's leader, unless that is this host or unknown. */
   String otherLeader(RaftNode<?> node) {
-    return node.readyTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
+    return node.servingTerm() != 0 ? "" : hosts().clientAddress(node.status().leader()).orElse("");
   }
 }

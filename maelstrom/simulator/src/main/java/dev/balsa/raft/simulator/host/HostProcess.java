@@ -81,7 +81,7 @@ public final class HostProcess implements Turns.Member {
             .transport(transport)
             .options(cluster.options())
             .requireAllFounders(cluster.has(Feature.ALL_FOUNDERS))
-            .listener(cluster.triggers().observe(machine.id(), started))
+            .listener(cluster.triggers().listenerOf(machine.id(), started))
             .trace(group -> traceOf(started, storage.beginWatch(group)));
     started.configure(builder);
     host = builder.build();

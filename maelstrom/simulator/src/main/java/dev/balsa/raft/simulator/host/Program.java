@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.host;
 
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.disk.Watch;
@@ -57,6 +58,21 @@ public abstract class Program implements NodeListener {
   @Override
   public void onLeaderLost(long group, long term) {
     process.leadership(group).onLost(term);
+  }
+
+  /**
+   * A host only logs this exception and goes on. In a simulation it counts as a failure of the
+   * host, unless the callback came from a group that was stopping anyway.
+   */
+  final void onLeaderCallbackFailed(String callback, long group, Throwable cause) {
+    NodeState state = host().find(group).map(RaftNode::state).orElse(NodeState.STOPPED);
+    if (callback.equals("onLeaderReady")
+        || state == NodeState.RUNNING
+        || state == NodeState.REMOVED) {
+      String what = "group %s: NodeListener.%s threw: %s";
+      onFatal(
+          new IllegalStateException(what.formatted(group, callback, cause.getMessage()), cause));
+    }
   }
 
   @Override

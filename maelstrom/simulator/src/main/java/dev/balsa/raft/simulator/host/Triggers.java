@@ -84,7 +84,7 @@ public final class Triggers {
   }
 
   /** Makes each callback of a host's listener a mark. */
-  NodeListener observe(long member, NodeListener delegate) {
+  NodeListener listenerOf(long member, Program delegate) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {
           String detail =
@@ -95,6 +95,10 @@ public final class Triggers {
           try {
             return method.invoke(delegate, arguments);
           } catch (InvocationTargetException e) {
+            if (method.getName().startsWith("onLeader") && arguments != null) {
+              delegate.onLeaderCallbackFailed(
+                  method.getName(), (Long) arguments[0], e.getTargetException());
+            }
             throw e.getTargetException();
           }
         };

@@ -201,6 +201,10 @@ public final class GroupCore {
     return refusal;
   }
 
+  public void stepDownAndCampaign() {
+    input().stepDownAndCampaign();
+  }
+
   public void hastenElection() {
     input().hastenElection();
   }

@@ -143,11 +143,17 @@ public final class Meters {
   @Help(unit = "checks", text = "State checks that this member ran to their end")
   public final Count stateChecks = new Count();
 
+  @Help(unit = "checks", text = "State checks run here in which only state() differed")
+  public final Count stateCheckWarnings = new Count();
+
   @Help(unit = "bytes", text = "Bytes hashed for state checks")
   public final Count stateCheckBytes = new Count();
 
   @Help(unit = "commands", text = "Commands skipped automatically because apply threw")
   public final Count automaticSkips = new Count();
+
+  @Help(unit = "calls", text = "Calls of onLeaderReady or onLeaderLost that threw")
+  public final Count leaderCallbackFailures = new Count();
 
   @Help(unit = "groups", text = "Groups whose replicas a state check has found to differ")
   public final Gauge groupsDiverged = new Gauge();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leadership transfers that one group makes unasked: to a voter of higher priority, for the
  * {@link LeaderBalancer}, when it cannot apply or give a follower a snapshot, when its state is
- * odd, and when it stops.
+ * odd, when {@code onLeaderReady} has thrown, and when it stops.
  *
  * <p>A transfer delays writes, for an election timeout if it fails. So each one doubles the wait
  * before the next to the same peer, whatever its outcome: a peer may also win and then fail to
@@ -260,15 +260,16 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   @Override
   public long dueTick() {
-    return isOutranked
-            || (isLeader
-                && (cannotServeSnapshot.getAsBoolean()
-                    || cannotApply.getAsBoolean()
-                    || isTooSlow()
-                    || isFullAndReelected
-                    || isOdd.test(self)))
-        ? nextCheck
-        : NEVER;
+    if (isOutranked
+        || (isLeader
+            && (cannotServeSnapshot.getAsBoolean()
+                || cannotApply.getAsBoolean()
+                || isTooSlow()
+                || isFullAndReelected
+                || isOdd.test(self)))) {
+      return nextCheck;
+    }
+    return term.needsRetry() ? Math.max(nextCheck, term.retry.dueAt()) : NEVER;
   }
 
   @Override
@@ -283,8 +284,11 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
       if (streak.mayLeave(fault, status, now)) {
         transferToNext(status, fault);
       }
-    } else if (isOutranked) {
+    } else if (!term.needsRetry() && isOutranked) {
       transferForPriority(status, now);
+    }
+    if (isRetryDue()) {
+      retryReady(status);
     }
   }
 
@@ -311,7 +315,7 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     return lag.ticks() >= 2 * electionTicks
         && group.ticks() - followedAt >= electionTicks
         && lag.isApplying()
-        && (lag.isStalled() || term.readyTerm() == 0)
+        && (lag.isStalled() || term.servingTerm() == 0)
         // Every member runs a migration, and one that is done a little earlier is no faster.
         && !context.migrationPause.isActive();
   }
@@ -369,6 +373,40 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
         && isFit(core.status(), peer)
         && maybeTransfer(peer, backoffs, false, "that member has a higher priority")) {
       healthySince.remove(peer);
+    }
+  }
+
+  // ---------------------------------------------------------------- onLeaderReady has thrown
+
+  private boolean isRetryDue() {
+    return term.needsRetry() && group.ticks() >= term.retry.dueAt() && !context.state.closing;
+  }
+
+  /** Leadership goes around in the order of the ids, so that every voter gets a try. */
+  private void retryReady(Status status) {
+    if (membership.voters().equals(IdSet.of(self))) {
+      // Each term writes to the log, and a full disk has little space left for that.
+      if (!membership.isJoint() && !requests.isReconfiguring() && !status.storageFull()) {
+        core.stepDownAndCampaign();
+      }
+      return;
+    }
+    long previous = term.retry.lastTarget() == 0 ? self : term.retry.lastTarget();
+    status.progress().stream()
+        .map(Status.PeerProgress::id)
+        .filter(id -> isFit(status, id))
+        .min(
+            Comparator.comparingLong(probes::unconfirmedAt)
+                .thenComparing(id -> id - previous - 1, Long::compareUnsigned))
+        .ifPresent(id -> probes.confirm(id, false, () -> retryReadyOn(id)));
+  }
+
+  private void retryReadyOn(long peer) {
+    // Pinned, or priorities and balancing would return leadership at once.
+    if (isRetryDue()
+        && isFit(core.status(), peer)
+        && maybeTransfer(peer, true, "NodeListener.onLeaderReady threw")) {
+      term.retry.onTransfer(peer, group.ticks());
     }
   }
 
@@ -471,15 +509,19 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
 
   private boolean maybeTransfer(
       long peer, Map<Long, TransferBackoff> byPeer, boolean isPinned, String cause) {
-    Status status = core.status();
-    if (context.state.closing
-        || status.transferee() != 0
-        || status.membership().isJoint()
-        || requests.isReconfiguring()
-        || requests.handOver(peer, isPinned, cause) != null) {
+    if (!maybeTransfer(peer, isPinned, cause)) {
       return false;
     }
     backoff(byPeer, peer).onEvent(group.ticks());
     return true;
+  }
+
+  private boolean maybeTransfer(long peer, boolean isPinned, String cause) {
+    Status status = core.status();
+    return !context.state.closing
+        && status.transferee() == 0
+        && !status.membership().isJoint()
+        && !requests.isReconfiguring()
+        && requests.handOver(peer, isPinned, cause) == null;
   }
 }

@@ -6,7 +6,10 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import java.util.List;
@@ -18,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Calls {@link NodeListener#onLeaderReady} and {@link NodeListener#onLeaderLost} for one group, in
- * pairs.
+ * pairs. An exception of either stops nothing: it changes no replicated state, and its cause may
+ * hit each new leader in turn. See {@link ReadyRetry}.
  *
  * <p><b>Threads.</b> The loop decides, and the apply worker makes the calls. The lock is only for
  * {@link #abort}, which cannot rely on either; no callback runs under it.
@@ -27,6 +31,9 @@ import org.slf4j.LoggerFactory;
 public final class LeaderTerm implements GroupPart {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
+  final ReadyRetry retry;
+
+  private final HostContext context;
   private final GroupHandle group;
   private final NodeListener listener;
   private final BooleanSupplier commit;
@@ -37,13 +44,18 @@ public final class LeaderTerm implements GroupPart {
   /** The term for which ready has been called and lost has not; else 0. */
   private volatile long announced;
 
+  /** The term in which the latest ready call threw; 0 if it did not. */
+  private volatile long failed;
+
   private boolean isInReady;
   private boolean isAborted;
 
   /** {@code commit} ends a database's open transaction, and returns false if it has lost it. */
-  public LeaderTerm(GroupHandle group, NodeListener listener, BooleanSupplier commit) {
+  public LeaderTerm(HostContext context, GroupHandle group, BooleanSupplier commit) {
+    this.retry = new ReadyRetry(context.options.electionTicks());
+    this.context = context;
     this.group = group;
-    this.listener = listener;
+    this.listener = context.listener;
     this.commit = commit;
   }
 
@@ -51,6 +63,17 @@ public final class LeaderTerm implements GroupPart {
   public long readyTerm() {
     long term = announced;
     return term == leading && canServe() ? term : 0;
+  }
+
+  /** The same, also after the ready call has thrown. For any thread. */
+  public long servingTerm() {
+    long term = leading;
+    return (term == announced || term == failed) && canServe() ? term : 0;
+  }
+
+  /** Whether this member leads a term whose ready call has thrown. Called by the loop. */
+  boolean needsRetry() {
+    return leading != 0 && leading == retry.failedTerm();
   }
 
   /** Called by the loop after it has passed {@code committed} to the apply worker. */
@@ -105,7 +128,7 @@ public final class LeaderTerm implements GroupPart {
     }
     synchronized (this) {
       // After a failure the first entry may not have been applied.
-      if (leading != term || announced == term || isAborted || !canServe()) {
+      if (leading != term || announced == term || failed == term || isAborted || !canServe()) {
         return;
       }
       announced = term;
@@ -113,16 +136,25 @@ public final class LeaderTerm implements GroupPart {
     }
     try {
       listener.onLeaderReady(group.id(), term);
+      failed = 0;
     } catch (Throwable e) {
-      group.health().fail("NodeListener.onLeaderReady threw", e);
+      report("onLeaderReady", term, "leader-only work does not run until a new term begins", e);
+      boolean isRepeated = failed != 0;
+      failed = term;
+      group.post(() -> onReadyFailed(term, isRepeated));
     }
     synchronized (this) {
       isInReady = false;
-      if (!isAborted) {
+      if (!isAborted && failed != term) {
         return;
       }
     }
     callLost();
+  }
+
+  private void onReadyFailed(long term, boolean isRepeated) {
+    retry.onFailure(term, isRepeated, group.ticks());
+    group.touch();
   }
 
   private void callLost() {
@@ -138,12 +170,23 @@ public final class LeaderTerm implements GroupPart {
     try {
       listener.onLeaderLost(group.id(), term);
     } catch (Throwable e) {
-      if (group.isOut()) {
-        LOG.error(
-            "group {}: NodeListener.onLeaderLost threw while the group stopped", group.id(), e);
-      } else {
-        group.health().fail("NodeListener.onLeaderLost threw", e);
-      }
+      report("onLeaderLost", term, "check that its leader-only work has stopped", e);
+    }
+  }
+
+  private void report(String callback, long term, String consequence, Throwable cause) {
+    context.metrics.leaderCallbackFailures.add(1);
+    if (GroupHealth.isFatalToHost(cause) && !group.isOut()) {
+      group.health().fail("NodeListener." + callback + " threw", cause);
+    } else {
+      LOG.error(
+          "member {}: group {}: NodeListener.{} threw for term {}; {}",
+          context.identity.member(),
+          group.id(),
+          callback,
+          term,
+          consequence,
+          LogText.escape(cause));
     }
   }
 }

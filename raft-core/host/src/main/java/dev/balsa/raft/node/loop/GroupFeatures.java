@@ -120,7 +120,7 @@ public final class GroupFeatures<R> {
     ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);
     this.work = new ReadyWork<>(context, shared, clients, install, coldReads, peers, loop);
     this.firstElection = host.pacer().new Ticket(loop, core, clock);
-    this.leaderTerm = new LeaderTerm(loop, context.listener, applier::commit);
+    this.leaderTerm = new LeaderTerm(context, loop, applier::commit);
     this.placement =
         new LeaderPlacement(
             context,
