@@ -26,11 +26,14 @@ class ExactlyOnceTest {
   @ValueSource(booleans = {false, true})
   void sessionRetriesWhenTheLeaderIsLostAtAnyStep(boolean durable) {
     Group group = group(durable);
-    Session<Long, Long> session = group.await(group.clientOf(1, 2, 3).openSession());
     long total = 0;
     int duplicates = 0;
-    for (int steps = 0; steps < 12; steps++) {
+    for (int round = 0; round < 24; round++) {
+      int steps = round / 2;
       long leader = group.leader();
+      long first = round % 2 == 0 ? leader : group.follower();
+      Session<Long, Long> session =
+          group.await(group.clientOf(first, first % 3 + 1, (first + 1) % 3 + 1).openSession());
       List<CompletableFuture<Applied<Long>>> calls =
           List.of(session.propose(1L), session.propose(1L));
       for (int i = 0; i < steps; i++) {

@@ -51,6 +51,9 @@ import java.util.function.Supplier;
  * @param <R> what applying a command results in
  */
 final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
+  /** How long the leader's answer to a forward is awaited after its answer to a later one. */
+  private static final int REORDER_TICKS = 2;
+
   private final HostContext context;
   private final GroupParts<R> parts;
   private final GroupHandle group;
@@ -371,7 +374,22 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   // ---------------------------------------------------------------- what becomes of it
 
   void onForwardState(ForwardState state) {
+    // A leader answers in order, so an earlier forward or its answer is lost, or at best reordered.
+    long latest = group.ticks() + REORDER_TICKS;
+    if (proposer.limitOvertaken(state, latest)) {
+      expect(latest);
+    }
     proposer.onForwardState(state);
+  }
+
+  /**
+   * Shortens the wait for the leader's answers after a lost connection; returns whether any is
+   * awaited. An answer on the other connection may still arrive, within a round trip.
+   */
+  boolean maybeLimitForwards() {
+    long latest = group.ticks() + context.options.electionTicks() / 2 + 1;
+    expect(latest);
+    return proposer.limitForwards(latest);
   }
 
   /** Who is to be served at the index that this answer names; null if nobody. */

@@ -373,6 +373,14 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     if (isLeader()) {
       core.unreachable(peer);
     }
+    onConnectionLost(peer);
+  }
+
+  /** Messages to or from this peer may have been lost. */
+  void onConnectionLost(long peer) {
+    if (peer == soft.leader() && clients.maybeLimitForwards()) {
+      touch();
+    }
   }
 
   /** This peer's process has ended. */

@@ -258,6 +258,11 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   }
 
   @Override
+  public void onConnected(long peer) {
+    tellGroups(group -> group.onConnectionLost(peer));
+  }
+
+  @Override
   public void onGone(long peer) {
     tellGroups(group -> group.onGone(peer));
   }

@@ -380,6 +380,7 @@ public final class PeerGate implements Transport.Listener {
       return RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED);
     }
     ownRefusals.onCompany();
+    context.loops.post(loop -> loop.onConnected(from.id()));
     context.control.add(
         Task.of(
             () -> {

@@ -44,8 +44,12 @@ public final class Proposer<R> {
     /** No later than this tick it ends, whatever the deadlines of its items. */
     long latest = Long.MAX_VALUE;
 
-    Forwarded(Proposal<R>[] items) {
+    /** The member that it was sent to. */
+    final long leader;
+
+    Forwarded(Proposal<R>[] items, long leader) {
       this.items = items;
+      this.leader = leader;
     }
   }
 
@@ -252,7 +256,7 @@ public final class Proposer<R> {
   }
 
   private void onForwarded(Proposal<R>[] batch) {
-    forwarded.put(lastSequence + 1, new Forwarded<>(batch));
+    forwarded.put(lastSequence + 1, new Forwarded<>(batch, core.status().leader()));
     backlog.onForwarded(lastSequence + 1, bytesOf(batch));
     lastSequence += batch.length;
     context.metrics.proposalsForwarded.add(batch.length);
@@ -340,6 +344,24 @@ public final class Proposer<R> {
     }
   }
 
+  /**
+   * Ends by tick {@code latest} the unanswered forwards to the same leader that this answer has
+   * overtaken; returns false if it has overtaken none. Call it before {@link #onForwardState}.
+   */
+  public boolean limitOvertaken(ForwardState state, long latest) {
+    long sequence = state.first().sequence();
+    Forwarded<R> answered = forwarded.get(sequence);
+    if (answered == null || forwarded.firstKey() == sequence) {
+      return false;
+    }
+    for (Forwarded<R> earlier : forwarded.headMap(sequence).values()) {
+      if (earlier.leader == answered.leader) {
+        earlier.latest = Math.min(earlier.latest, latest);
+      }
+    }
+    return true;
+  }
+
   /** These entries are on their way to the state machine; returns who waits for which. */
   public Proposal<R>[] onCommitted(List<Entry> entries) {
     applyingIndex = entries.get(entries.size() - 1).index();
@@ -371,9 +393,15 @@ public final class Proposer<R> {
     isHeld = false;
     backlog.onLeaderChanged();
     pending.limit(latest);
+    limitForwards(latest);
+  }
+
+  /** Ends the unanswered forwards by tick {@code latest}; returns whether there are any. */
+  public boolean limitForwards(long latest) {
     for (Forwarded<R> sent : forwarded.values()) {
       sent.latest = Math.min(sent.latest, latest);
     }
+    return !forwarded.isEmpty();
   }
 
   /** Lets the next flush try the held proposals again. */
