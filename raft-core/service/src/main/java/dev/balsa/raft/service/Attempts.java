@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
@@ -81,6 +82,45 @@ final class Attempts {
       omitsFence = rejection.expiredKeyIndex > index;
       fence = index;
       return true;
+    }
+  }
+
+  /**
+   * Makes an attempt only at the feature level of ordered sessions. A member that lags may not know
+   * the level, so it catches up before it refuses.
+   */
+  record AtOrderedLevel<R>(Call.Attempt<R> attempt) implements Call.Attempt<R> {
+    private static final int LEVEL = 5;
+
+    @Override
+    public CompletableFuture<Applied<R>> make(RaftNode<Applied<R>> node) {
+      if (Operation.hasLevel(node.status(), LEVEL)) {
+        return attempt.make(node);
+      }
+      return node.readIndex()
+          .thenCompose(
+              index -> {
+                Status status = node.status();
+                return Operation.hasLevel(status, LEVEL)
+                    ? attempt.make(node)
+                    : CompletableFuture.failedFuture(refusal(node.group(), status));
+              });
+    }
+
+    private static RefusedException refusal(long group, Status status) {
+      Membership members = status.membership();
+      String why =
+          members.featureLevel() >= LEVEL
+              ? "open the ordered session after the membership change has committed"
+              : "an ordered session needs feature level %s, and group %s is at level %s; start all members with this release of Balsa, then call raiseFeatureLevel()"
+                  .formatted(LEVEL, group, members.featureLevel());
+      // A new group gets its level with the entry that binds its founders to their directories.
+      boolean mayPass =
+          members.featureLevel() >= LEVEL
+              || members.members().stream().anyMatch(each -> each.memberId().incarnation() == 0);
+      Refusal.Reason reason =
+          mayPass ? Refusal.Reason.CHANGE_PENDING : Refusal.Reason.INVALID_CHANGE;
+      return new RefusedException(new Refusal(reason, status.leader(), why));
     }
   }
 

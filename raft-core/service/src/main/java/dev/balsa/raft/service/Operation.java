@@ -79,7 +79,14 @@ sealed interface Operation {
   /** {@link Open} or {@link Close} on behalf of a caller. Needs feature level 3. */
   record OwnedControl(Session.Owner owner, Operation control) implements Operation {}
 
-  record Open() implements Operation {}
+  /** Opens a session. An ordered one needs feature level 5. */
+  record Open(boolean isOrdered) implements Operation {
+    static final int ORDERED_KIND = 24;
+
+    public Open() {
+      this(false);
+    }
+  }
 
   record Close(long session) implements Operation {}
 
@@ -207,8 +214,8 @@ sealed interface Operation {
       out.writeLong(sequenced.acknowledged());
     } else if (operation instanceof OwnedControl owned) {
       writeOwned(owned.owner(), owned.control(), out);
-    } else if (operation instanceof Open) {
-      out.writeByte(3);
+    } else if (operation instanceof Open open) {
+      out.writeByte(open.isOrdered() ? Open.ORDERED_KIND : 3);
     } else if (operation instanceof Close close) {
       out.writeByte(4);
       out.writeLong(close.session());
@@ -281,7 +288,7 @@ sealed interface Operation {
       case 0 -> new Plain(rest(in));
       case 1 -> new Keyed(Encoding.readString(in), rest(in));
       case 2 -> new Sequenced(in.readLong(), in.readLong(), in.readLong(), rest(in));
-      case 3 -> new Open();
+      case 3, Open.ORDERED_KIND -> new Open(kind == Open.ORDERED_KIND);
       case 4 -> new Close(in.readLong());
       case 5 -> new Tick(in.readLong(), in.readLong());
       case 6 -> new Limits(SessionLimits.read(in));

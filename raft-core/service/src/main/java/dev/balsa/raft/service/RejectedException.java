@@ -41,6 +41,9 @@ public final class RejectedException extends RaftException {
   /** A call that is younger than this may make the attempt again as a new one. */
   final long renewMillis;
 
+  /** The group's {@code maxUnacknowledged}, if the attempt exceeded it; otherwise 0. */
+  transient int window;
+
   RejectedException(Reason reason, String detail) {
     this(reason, detail, "", 0, 0);
   }
@@ -88,6 +91,12 @@ public final class RejectedException extends RaftException {
   /** For the limit of {@link SessionLimits} with this name. */
   static RejectedException atLimit(String limit, String detail) {
     return new RejectedException(Reason.LIMIT_REACHED, detail, limit, 0, 0);
+  }
+
+  static RejectedException beyondWindow(int maxUnacknowledged, String detail) {
+    RejectedException rejection = atLimit("maxUnacknowledged", detail);
+    rejection.window = maxUnacknowledged;
+    return rejection;
   }
 
   static RejectedException skipped(long index) {
@@ -179,7 +188,7 @@ public final class RejectedException extends RaftException {
 
   @Override
   public boolean isRetryable() {
-    return reason == Reason.LIMIT_REACHED;
+    return reason == Reason.LIMIT_REACHED || reason == Reason.OUT_OF_ORDER;
   }
 
   @Override
@@ -215,6 +224,11 @@ public final class RejectedException extends RaftException {
      * unknown outcome instead, because a replica may have applied the command and shown its effect
      * before it was lost.
      */
-    SKIPPED
+    SKIPPED,
+    /**
+     * An earlier command of an ordered session has not run yet. An {@link OrderedSession} sends
+     * both again.
+     */
+    OUT_OF_ORDER
   }
 }

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.ArrayDeque;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client session: numbers its commands, retries them, and acknowledges their results, so that
- * each is applied at most once. Commands that are in flight together may be applied in any order.
+ * each is applied at most once. Commands that are in flight together may be applied in any order;
+ * an {@link OrderedSession} keeps their order.
  *
  * <p><b>Threads.</b> Safe for any thread.
  *
@@ -21,20 +27,49 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Session<C, R> {
+  private static final long MAX_WAITING_BYTES = 64L << 20;
+
   private final TypedClient<C, R> client;
   private final long id;
-  private final NavigableSet<Long> inFlight = new TreeSet<>();
+
+  /** The calls that have a sequence number, by that number. */
+  private final NavigableMap<Long, OpenCall> inFlight = new TreeMap<>();
+
+  /** The calls that wait for a number, because an older call holds the window back. */
+  private final Queue<OpenCall> waiting = new ArrayDeque<>();
+
+  private long waitingBytes;
   private long lastSequence;
 
-  /** The group's limit at the latest result. It may have been raised since. */
-  private int maxUnacknowledged = Integer.MAX_VALUE;
+  /** The group's limit at the latest result. It may have changed since. */
+  private int maxUnacknowledged;
 
   /** Whether the group has rejected a command at a limit since this session was last idle. */
   private boolean hasReachedLimit;
 
-  Session(TypedClient<C, R> client, long id) {
+  /** Whether a thread is sending the calls that have waited. */
+  private boolean isDraining;
+
+  private final class OpenCall {
+    final TypedClient.Encoded<C> command;
+
+    /** How many calls were open when this one began. */
+    final int openBefore;
+
+    long sequence;
+    long acknowledged;
+    volatile @Nullable CompletableFuture<Applied<R>> result;
+
+    OpenCall(TypedClient.Encoded<C> command, int openBefore) {
+      this.command = command;
+      this.openBefore = openBefore;
+    }
+  }
+
+  Session(TypedClient<C, R> client, long id, int maxUnacknowledged) {
     this.client = client;
     this.id = id;
+    this.maxUnacknowledged = maxUnacknowledged;
   }
 
   /**
@@ -50,55 +85,139 @@ public final class Session<C, R> {
    * session ended meanwhile, all of the client's members stopped, {@code inboxCapacity} delays were
    * pending on the member, or a retry could not read the stored result. Calling this again is then
    * a new command.
+   *
+   * <p>With fewer than {@code maxUnacknowledged} calls open, a call never fails for that limit. If
+   * it is that far ahead of the oldest open call, it waits here; up to 64 MiB of commands can.
    */
   public CompletableFuture<Applied<R>> propose(C command) {
-    long sequence;
-    long acknowledged;
-    synchronized (this) {
-      // The group rejects a command only after replicating it. Under overload, those would take
-      // the links' whole capacity, and keep the session at its limit.
-      if (hasReachedLimit && lastSequence + 1 - inFlight.first() >= maxUnacknowledged) {
-        return CompletableFuture.failedFuture(
-            RejectedException.atLimit(
-                "maxUnacknowledged",
-                "session %s has reached maxUnacknowledged=%s; wait for earlier commands, or raise the limit"
-                    .formatted(id, maxUnacknowledged)));
-      }
-      sequence = ++lastSequence;
-      inFlight.add(sequence);
-      acknowledged = inFlight.first() - 1;
-    }
-    CompletableFuture<Applied<R>> call;
+    TypedClient.Encoded<C> encoded;
     try {
-      call = client.proposeInSession(id, sequence, acknowledged, command);
+      encoded = client.encode(command);
+    } catch (RejectedException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    OpenCall call;
+    synchronized (this) {
+      call = new OpenCall(encoded, inFlight.size() + waiting.size());
+      if (isWindowFull()) {
+        if (call.openBefore < maxUnacknowledged) {
+          return enqueue(call);
+        }
+        // The group rejects a command only after replicating it. Under overload, those would take
+        // the links' whole capacity, and keep the session at its limit.
+        if (hasReachedLimit) {
+          return CompletableFuture.failedFuture(
+              RejectedException.atLimit(
+                  "maxUnacknowledged",
+                  "session %s has reached maxUnacknowledged=%s; wait for earlier commands, or raise the limit"
+                      .formatted(id, maxUnacknowledged)));
+        }
+      }
+      number(call);
+    }
+    return send(call);
+  }
+
+  private boolean isWindowFull() {
+    return !inFlight.isEmpty() && lastSequence + 1 - inFlight.firstKey() >= maxUnacknowledged;
+  }
+
+  private CompletableFuture<Applied<R>> enqueue(OpenCall call) {
+    if (waitingBytes >= MAX_WAITING_BYTES) {
+      String why =
+          "session %s holds %s bytes of commands behind a slow one, and the limit is %s; wait for earlier commands"
+              .formatted(id, waitingBytes, MAX_WAITING_BYTES);
+      return CompletableFuture.failedFuture(
+          new RefusedException(new Refusal(Refusal.Reason.OVERLOADED, 0, why)));
+    }
+    // Derived, so that it too refuses a wait that would deadlock.
+    CompletableFuture<?> oldest = inFlight.firstEntry().getValue().result;
+    CompletableFuture<Applied<R>> result =
+        oldest == null ? new CompletableFuture<>() : oldest.newIncompleteFuture();
+    call.result = result;
+    addWaiting(call);
+    return result;
+  }
+
+  private void addWaiting(OpenCall call) {
+    waiting.add(call);
+    waitingBytes += call.command.payload().length;
+  }
+
+  private void number(OpenCall call) {
+    call.sequence = ++lastSequence;
+    inFlight.put(call.sequence, call);
+    call.acknowledged = inFlight.firstKey() - 1;
+  }
+
+  private CompletableFuture<Applied<R>> send(OpenCall call) {
+    CompletableFuture<Applied<R>> sent;
+    try {
+      sent = client.proposeEncoded(id, call.sequence, call.acknowledged, call.command);
     } catch (RuntimeException | Error e) {
-      onEnded(sequence, null, e);
-      throw e;
+      sent = CompletableFuture.failedFuture(e); // from the user's supplier of members
     }
     // A second future, so that the caller's next command already acknowledges this one.
-    CompletableFuture<Applied<R>> result = call.newIncompleteFuture();
+    CompletableFuture<Applied<R>> result =
+        Objects.requireNonNullElseGet(call.result, sent::newIncompleteFuture);
+    call.result = result;
     var unused =
-        call.whenComplete(
+        sent.whenComplete(
             (applied, failure) -> {
-              onEnded(sequence, applied, failure);
+              boolean isOver = onEnded(call, applied, failure);
+              sendWaiting();
               if (failure == null) {
                 result.complete(applied);
-              } else {
+              } else if (isOver) {
                 result.completeExceptionally(failure);
               }
             });
     return result;
   }
 
-  private synchronized void onEnded(
-      long sequence, @Nullable Applied<R> applied, @Nullable Throwable failure) {
-    inFlight.remove(sequence);
+  /** Returns false if the call now waits for another sequence number. */
+  private synchronized boolean onEnded(
+      OpenCall call, @Nullable Applied<R> applied, @Nullable Throwable failure) {
+    inFlight.remove(call.sequence);
     if (applied != null && applied.clock != null) {
       maxUnacknowledged = applied.clock.limits().maxUnacknowledged;
     }
     boolean isAtLimit =
         failure instanceof RejectedException e && e.reason() == Reason.LIMIT_REACHED;
     hasReachedLimit = !inFlight.isEmpty() && (hasReachedLimit || isAtLimit);
+    if (failure instanceof RejectedException e && e.window > 0) {
+      maxUnacknowledged = e.window;
+      // The limit was lowered. A rejection means that no attempt has run, so a new number is safe.
+      if (call.openBefore < maxUnacknowledged) {
+        addWaiting(call);
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** A loop and not a recursion, because each call may fail at once. */
+  private void sendWaiting() {
+    synchronized (this) {
+      if (isDraining || waiting.isEmpty()) {
+        return;
+      }
+      isDraining = true;
+    }
+    for (OpenCall call = pollWaiting(); call != null; call = pollWaiting()) {
+      var unused = send(call);
+    }
+  }
+
+  private synchronized @Nullable OpenCall pollWaiting() {
+    if (waiting.isEmpty() || isWindowFull()) {
+      isDraining = false;
+      return null;
+    }
+    OpenCall call = waiting.remove();
+    waitingBytes -= call.command.payload().length;
+    number(call);
+    return call;
   }
 
   /** As {@link TypedClient#closeSession}. Commands still in flight may be rejected. */

@@ -55,17 +55,10 @@ final class Skips<R> implements EntrySkipper {
       return Applied.control(index, 0, null);
     }
     table.rows.put(rowOf(id), new byte[] {1});
-    RejectedException skipped = RejectedException.skipped(index);
     Operation operation = decodeOrNull(skip.entry());
     if (operation instanceof Operation.Command command) {
       control.onCommandSkipped();
-      // Stored under its key or sequence number, so that a retry does not halt the group again.
-      return table.applyCommand(
-          command,
-          index,
-          () -> {
-            throw new SessionTable.Undone(skipped);
-          });
+      return storeAsSkipped(command, index);
     }
     if (operation instanceof Operation.Migrate raise) {
       control.migrations.refuse(
@@ -81,7 +74,17 @@ final class Skips<R> implements EntrySkipper {
               .putLong(control.time + TIMER_PAUSE_MILLIS)
               .array());
     }
-    return Applied.rejected(skipped, index, null);
+    return Applied.rejected(RejectedException.skipped(index), index, null);
+  }
+
+  /** Stores the skip under the key or sequence number, so that a retry does not halt the group. */
+  Applied<R> storeAsSkipped(Operation.Command command, long index) throws Exception {
+    return table.applyCommand(
+        command,
+        index,
+        () -> {
+          throw new SessionTable.Undone(RejectedException.skipped(index));
+        });
   }
 
   /** When {@code onTime} is due for the machine's next deadline. */

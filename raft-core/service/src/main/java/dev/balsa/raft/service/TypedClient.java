@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -178,7 +180,36 @@ public final class TypedClient<C, R> {
         first -> attemptOf(new Operation.Open()),
         retryTime,
         Route::current,
-        applied -> new Session<>(this, applied.openedSession));
+        applied -> new Session<>(this, applied.openedSession, windowAt(applied)));
+  }
+
+  /**
+   * Opens a session whose commands are applied in the order of their calls, with retries. It needs
+   * feature level 5. The session gives up when its oldest command has had no result for the
+   * {@linkplain #withRetryTime retry time}, or when none of this client's members runs.
+   */
+  public CompletableFuture<OrderedSession<C, Applied<R>>> openOrderedSession() {
+    AtomicReference<NanoClock> clock = new AtomicReference<>();
+    return call(
+        first -> {
+          clock.set(first.clock());
+          return new Attempts.AtOrderedLevel<>(attemptOf(new Operation.Open(true)));
+        },
+        retryTime,
+        Route::current,
+        applied ->
+            OrderedSession.over(
+                new LocalChannel<>(
+                    this,
+                    applied.openedSession,
+                    windowAt(applied),
+                    Objects.requireNonNull(clock.get())),
+                applied.openedSession,
+                retryTime));
+  }
+
+  private static int windowAt(Applied<?> opened) {
+    return Objects.requireNonNull(opened.clock).limits().maxUnacknowledged;
   }
 
   /** Drops a session and its results, with retries. Succeeds also if it is gone already. */
@@ -202,6 +233,36 @@ public final class TypedClient<C, R> {
         Duration.ZERO,
         Route::current,
         applied -> null);
+  }
+
+  /** A command that was encoded at its call, so that it can be proposed later. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Encoded<C>(C command, byte[] payload, int requiredVersion) {}
+
+  /** Throws {@link RejectedException} if the command does not encode and decode. */
+  Encoded<C> encode(C command) {
+    try {
+      return new Encoded<>(command, payload(command), commands.requiredVersion(command));
+    } catch (RuntimeException e) {
+      throw invalid(e);
+    }
+  }
+
+  CompletableFuture<Applied<R>> proposeEncoded(
+      long session, long sequence, long acknowledged, Encoded<C> command) {
+    return submitEncoded(
+        command,
+        retryTime,
+        Route::current,
+        (payload, first) ->
+            attemptOf(new Operation.Sequenced(session, sequence, acknowledged, payload)));
+  }
+
+  /** The member that the next call would use. */
+  CompletableFuture<RaftNode<Applied<R>>> member() {
+    return route == null
+        ? Objects.requireNonNull(lookup).get()
+        : CompletableFuture.completedFuture(route.current());
   }
 
   private byte[] payload(C command) {
@@ -246,17 +307,25 @@ public final class TypedClient<C, R> {
       Duration retryFor,
       Function<Route<R>, RaftNode<Applied<R>>> choice,
       BiFunction<byte[], RaftNode<Applied<R>>, Call.Attempt<R>> request) {
-    byte[] payload;
-    int required;
+    Encoded<C> encoded;
     try {
-      payload = payload(command);
-      required = commands.requiredVersion(command);
-    } catch (RuntimeException e) {
-      return invalid(e);
+      encoded = encode(command);
+    } catch (RejectedException e) {
+      return CompletableFuture.failedFuture(e);
     }
+    return submitEncoded(encoded, retryFor, choice, request);
+  }
+
+  private CompletableFuture<Applied<R>> submitEncoded(
+      Encoded<C> encoded,
+      Duration retryFor,
+      Function<Route<R>, RaftNode<Applied<R>>> choice,
+      BiFunction<byte[], RaftNode<Applied<R>>, Call.Attempt<R>> request) {
+    C command = encoded.command();
+    int required = encoded.requiredVersion();
     return call(
         first -> {
-          Call.Attempt<R> attempt = request.apply(payload, first);
+          Call.Attempt<R> attempt = request.apply(encoded.payload(), first);
           Shape shape = DerivedCodecs.shapeOf(commands);
           if (shape.kind() != Shape.Kind.OPAQUE) {
             attempt = ShapeGate.guard(attempt, shape, command);
@@ -285,14 +354,13 @@ public final class TypedClient<C, R> {
     try {
       attempt = request.apply(first);
     } catch (RuntimeException e) {
-      return invalid(e);
+      return CompletableFuture.failedFuture(invalid(e));
     }
     return Call.start(route, retryFor, first, attempt, answer);
   }
 
-  private static <T extends @Nullable Object> CompletableFuture<T> invalid(RuntimeException e) {
-    return CompletableFuture.failedFuture(
-        new RejectedException(
-            Reason.INVALID_COMMAND, Objects.requireNonNullElse(e.getMessage(), e.toString())));
+  private static RejectedException invalid(RuntimeException e) {
+    return new RejectedException(
+        Reason.INVALID_COMMAND, Objects.requireNonNullElse(e.getMessage(), e.toString()));
   }
 }

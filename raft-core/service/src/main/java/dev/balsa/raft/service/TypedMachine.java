@@ -225,7 +225,9 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
             });
       }
       if (e instanceof IOException undecodable) {
-        return onUndecodable(index, undecodable);
+        Applied<R> skipped = onUndecodable(index, undecodable);
+        // It must use up its number, or the session's later commands could never run.
+        return table.isInOrderedSession(carrier) ? skips.storeAsSkipped(carrier, index) : skipped;
       }
       throw e;
     }

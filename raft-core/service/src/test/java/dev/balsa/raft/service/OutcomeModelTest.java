@@ -37,7 +37,7 @@ class OutcomeModelTest {
     assertThat(all.stream().filter(RaftException::mayHaveEffect).map(RaftException::reasonName))
         .containsExactly("RESULT_UNREADABLE", "SKIPPED");
     assertThat(all.stream().filter(RaftException::isRetryable).map(RaftException::reasonName))
-        .containsExactly("LIMIT_REACHED");
+        .containsExactly("LIMIT_REACHED", "OUT_OF_ORDER");
   }
 
   @Test

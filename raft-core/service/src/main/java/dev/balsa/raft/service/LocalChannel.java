@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.node.NanoClock;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Carries an ordered session's attempts through a {@link TypedClient}.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+final class LocalChannel<C, R> implements OrderedSession.Channel<C, Applied<R>> {
+  private final TypedClient<C, R> client;
+  private final TypedClient<C, R> withoutRetries;
+  private final long session;
+  private final NanoClock clock;
+  private volatile int maxUnacknowledged;
+
+  LocalChannel(TypedClient<C, R> client, long session, int maxUnacknowledged, NanoClock clock) {
+    this.client = client;
+    this.withoutRetries = client.withRetryTime(Duration.ZERO);
+    this.session = session;
+    this.maxUnacknowledged = maxUnacknowledged;
+    this.clock = clock;
+  }
+
+  @Override
+  public OrderedSession.Command<Applied<R>> prepare(C command) {
+    TypedClient.Encoded<C> encoded = client.encode(command);
+    return new OrderedSession.Command<>() {
+      @Override
+      public int bytes() {
+        return encoded.payload().length;
+      }
+
+      @Override
+      public CompletableFuture<Applied<R>> send(long sequence, long acknowledged) {
+        return withoutRetries.proposeEncoded(session, sequence, acknowledged, encoded);
+      }
+    };
+  }
+
+  @Override
+  public int maxUnacknowledged() {
+    return maxUnacknowledged;
+  }
+
+  @Override
+  public void onResult(Applied<R> applied) {
+    if (applied.clock != null && applied.clock.limits().maxUnacknowledged != maxUnacknowledged) {
+      maxUnacknowledged = applied.clock.limits().maxUnacknowledged;
+    }
+  }
+
+  @Override
+  public long nanoTime() {
+    return clock.nanoTime();
+  }
+
+  @Override
+  public CompletableFuture<?> after(Duration pause) {
+    return client.member().thenCompose(node -> node.after(pause));
+  }
+
+  @Override
+  public CompletableFuture<?> close() {
+    return client.closeSession(session);
+  }
+}

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.node.RaftException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A session whose commands are applied in the order of their calls, each once, however many are in
+ * flight. What the group applies is always a prefix of what was proposed. Open one with {@link
+ * TypedClient#openOrderedSession}, or with the remote client.
+ *
+ * <p>A command that the state machine rejects, that is skipped or whose result is unreadable has
+ * run, and the session goes on. Any other failure <em>ends</em> the session: that command and all
+ * later ones fail, and {@link RaftException#mayHaveEffect} says for each whether it may have run.
+ * The session is never reopened. Like any session, it expires after the group's time to live
+ * without a command.
+ *
+ * <p><b>Threads.</b> Safe for any thread, but calls that overlap have no defined order. Futures
+ * complete one at a time, in the order of the calls, and their callbacks must not block.
+ *
+ * @param <C> the type of the commands
+ * @param <T> a result with its log index
+ */
+@NullMarked
+public final class OrderedSession<C, T> {
+  private final Channel<C, T> channel;
+  private final long id;
+  private final OrderedQueue<T> queue;
+  private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
+
+  /**
+   * How a session reaches its group. Implement it only to carry ordered sessions over a protocol of
+   * your own, whose server calls {@link TypedClient#proposeInSession}. Its methods are called on
+   * any thread, and must not block.
+   *
+   * @param <C> the type of the commands
+   * @param <T> a result with its log index
+   */
+  public interface Channel<C, T> {
+    /** Encodes a command. Throws a {@link RaftException} to refuse it, which ends the session. */
+    Command<T> prepare(C command);
+
+    /** The group's {@link SessionLimits#maxUnacknowledged}, as far as it is known; at least 1. */
+    int maxUnacknowledged();
+
+    /** Called with each result. */
+    default void onResult(T result) {}
+
+    /** A monotonic clock, in nanoseconds. */
+    long nanoTime();
+
+    /** Completes after the pause. It fails if the group can no longer be reached this way. */
+    CompletableFuture<?> after(Duration pause);
+
+    /** Closes the session in the group. Called once. */
+    CompletableFuture<?> close();
+  }
+
+  /**
+   * An encoded command of a {@link Channel}.
+   *
+   * @param <T> its result
+   */
+  public interface Command<T> {
+    /** Its size in bytes. */
+    int bytes();
+
+    /**
+     * Makes one attempt, without retries, which must end in bounded time. Attempts should reach the
+     * group in the order of these calls; those that do not are sent again.
+     */
+    CompletableFuture<T> send(long sequence, long acknowledged);
+
+    /** Called once, before the caller learns the outcome. */
+    default void release() {}
+  }
+
+  private OrderedSession(Channel<C, T> channel, long id, Duration retryTime) {
+    this.channel = Objects.requireNonNull(channel, "channel");
+    this.id = id;
+    this.queue = new OrderedQueue<>(id, retryTime.toNanos());
+  }
+
+  /**
+   * The client's side of an ordered session that was just opened, and has had no command.
+   *
+   * @param retryTime how long the oldest command may be without a result before a failed attempt
+   *     ends the session
+   */
+  public static <C, T> OrderedSession<C, T> over(
+      Channel<C, T> channel, long id, Duration retryTime) {
+    return new OrderedSession<>(channel, id, retryTime);
+  }
+
+  /** As {@link Session#id}. */
+  public long id() {
+    return id;
+  }
+
+  /**
+   * Applies a command after all that were proposed before. Commands beyond the group's {@code
+   * maxUnacknowledged}, or during overload, wait in the session. It holds up to 64 MiB, counting
+   * 256 bytes more for each command; one beyond that is refused, which ends the session.
+   *
+   * <p>Cancelling the future does not withdraw the command.
+   */
+  public CompletableFuture<T> propose(C command) {
+    OrderedQueue.Entry<T> entry;
+    try {
+      Command<T> prepared = channel.prepare(command);
+      entry = queue.add(prepared, channel::nanoTime);
+    } catch (RaftException refusal) {
+      entry = queue.addRefused(refusal);
+    }
+    send();
+    // After sending, so that it derives from an attempt and refuses a wait that would deadlock.
+    CompletableFuture<T> future = queue.futureOf(entry);
+    deliver();
+    return future;
+  }
+
+  /** Whether further commands are refused, because the session has ended or was closed. */
+  public boolean isEnded() {
+    return queue.isEnded();
+  }
+
+  /**
+   * Refuses further commands, waits for the earlier ones, and then frees the session in the group.
+   * A session that has ended does that by itself. Safe to repeat.
+   */
+  public CompletableFuture<@Nullable Void> close() {
+    CompletableFuture<@Nullable Void> result = queue.close();
+    forward(closed, result);
+    deliver();
+    return result;
+  }
+
+  private void send() {
+    if (!queue.tryBeginSending()) {
+      return;
+    }
+    for (var next = queue.nextAttempt(channel.maxUnacknowledged());
+        next != null;
+        next = queue.nextAttempt(channel.maxUnacknowledged())) {
+      OrderedQueue.Attempt<T> attempt = next;
+      CompletableFuture<T> sent = guarded(attempt::send);
+      queue.onAwaiting(sent);
+      var unused = sent.whenComplete((result, failure) -> onAttemptEnded(attempt, result, failure));
+    }
+  }
+
+  private void onAttemptEnded(
+      OrderedQueue.Attempt<T> attempt, @Nullable T result, @Nullable Throwable failure) {
+    if (failure == null) {
+      channel.onResult(Objects.requireNonNull(result));
+      queue.onResult(attempt, result);
+    } else {
+      Duration pause = queue.onFailure(attempt, RaftException.from(failure), channel.nanoTime());
+      if (pause != null) {
+        resumeAfter(pause);
+      }
+    }
+    deliver();
+    send();
+  }
+
+  private void resumeAfter(Duration pause) {
+    CompletableFuture<?> timer = guarded(() -> channel.after(pause));
+    queue.onAwaiting(timer);
+    var unused =
+        timer.whenComplete(
+            (none, failure) -> {
+              queue.onPauseEnded(failure == null);
+              send();
+            });
+  }
+
+  private void deliver() {
+    if (!queue.tryBeginDelivering()) {
+      return;
+    }
+    for (var entry = queue.nextOutcome(channel::nanoTime);
+        entry != null;
+        entry = queue.nextOutcome(channel::nanoTime)) {
+      entry.complete();
+    }
+    if (queue.tryFinish()) {
+      forward(guarded(channel::close), closed);
+    }
+  }
+
+  private static void forward(CompletableFuture<?> from, CompletableFuture<@Nullable Void> to) {
+    var unused =
+        from.whenComplete(
+            (none, failure) -> {
+              if (failure == null) {
+                to.complete(null);
+              } else {
+                to.completeExceptionally(RaftException.from(failure));
+              }
+            });
+  }
+
+  /** A user's supplier of members may throw, and the futures must still end. */
+  private static <V extends @Nullable Object> CompletableFuture<V> guarded(
+      Supplier<CompletableFuture<V>> step) {
+    try {
+      return step.get();
+    } catch (RuntimeException | Error e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+}
