@@ -9,11 +9,14 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.Timed;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
+import dev.balsa.raft.spi.StateMachine;
 import dev.balsa.raft.wal.Wal;
 import dev.balsa.raft.wal.WalConfig;
 import dev.balsa.raft.wal.sim.SimulatedFileSystem;
@@ -35,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Runs one typed state machine in a unit test, without threads or ports.
  *
  * <pre>{@code
- * try (var leases = TestMachine.start(Command.CODEC, Leases::new)) {
+ * try (var leases = TestMachine.startWithTwin(Command.CODEC, Leases::new)) {
  *   leases.apply(new Acquire("printer", Duration.ofMinutes(5)));
  *   leases.restart();
  *   leases.advance(Duration.ofMinutes(5));
@@ -67,6 +70,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
       WalConfig.of(Path.of("log"), new SimulatedFileSystem()).withSegmentBytes(1 << 20);
   private final NewMachines newMachines = new NewMachines();
   private Supplier<? extends M> machines;
+  private @Nullable TwinFeed twin;
   private @Nullable Run<R, M> run;
   private @Nullable Throwable failure;
   private boolean isClosed;
@@ -80,7 +84,33 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   /**
-   * Starts a machine with an empty state.
+   * Starts a machine on the heap with an empty state, and checks that a restore changes nothing.
+   * Each command, deadline and migration also runs on a <i>twin</i>, which has just restored a
+   * snapshot. Each {@link #read} does too. If a result or the state differs, the call throws an
+   * {@link AssertionError} that names the command, the difference and the likely mistake.
+   *
+   * <p>Each command takes about 2 ms more, and encodes the whole state several times.
+   *
+   * @param machines returns a new machine. It is called for each command, so neither it nor {@code
+   *     apply} should have side effects
+   */
+  public static <C, R, M extends TypedStateMachine<C, R, ?>> TestMachine<C, R, M> startWithTwin(
+      Codec<C> commands, Supplier<M> machines) {
+    return startWithTwin(commands, machines, options -> {});
+  }
+
+  /**
+   * As {@link #startWithTwin(Codec, Supplier)}, with the changes that {@link #start(Codec,
+   * Supplier, Consumer)} takes.
+   */
+  public static <C, R, M extends TypedStateMachine<C, R, ?>> TestMachine<C, R, M> startWithTwin(
+      Codec<C> commands, Supplier<M> machines, Consumer<NodeOptions.Builder> changes) {
+    return start(commands, machines, changes, new TwinFeed(machines));
+  }
+
+  /**
+   * Starts a machine with an empty state. For a machine on the heap, prefer {@link
+   * #startWithTwin(Codec, Supplier)}.
    *
    * @param machines returns a new machine, now and for each restart
    */
@@ -96,6 +126,14 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    */
   public static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
       Codec<C> commands, Supplier<M> machines, Consumer<NodeOptions.Builder> changes) {
+    return start(commands, machines, changes, null);
+  }
+
+  private static <C, R, M extends TypedMachine<C, R>> TestMachine<C, R, M> start(
+      Codec<C> commands,
+      Supplier<M> machines,
+      Consumer<NodeOptions.Builder> changes,
+      @Nullable TwinFeed twin) {
     NodeOptions.Builder options = NodeOptions.builder().preset();
     changes.accept(options);
     // A sole member needs ticks only to start, and short ones would slow down a long advance.
@@ -107,6 +145,7 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
         .scrubBytesPerSecond(0)
         .stateCheckInterval(Duration.ZERO);
     TestMachine<C, R, M> test = new TestMachine<>(commands, machines, options.build());
+    test.twin = twin;
     try {
       test.restart();
       return test;
@@ -133,9 +172,20 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   /** Runs a query as {@link RaftNode#read} does, and throws what it throws. */
+  @SuppressWarnings("unchecked") // the twin's machines come from the same supplier
   public <T extends @Nullable Object> T read(Function<? super M, T> query) {
     M machine = running().machine();
-    return await(node().read(() -> query.apply(machine)));
+    long[] seenMillis = {0};
+    Supplier<T> read =
+        () -> {
+          seenMillis[0] = machine instanceof Timed timed ? timed.now().toEpochMilli() : 0;
+          return query.apply(machine);
+        };
+    T answer = await(node().read(read));
+    if (twin != null) {
+      twin.onRead(machine, machines, other -> query.apply((M) other), seenMillis[0], answer);
+    }
+    return answer;
   }
 
   /** The time that the next command gets. */
@@ -318,7 +368,8 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
                 .listener(listener),
             clock);
     try {
-      RaftNode<Applied<R>> node = runner.host.group(1, machine, Members.of("1=test:1"));
+      StateMachine<Applied<R>> hosted = twin == null ? machine : twin.observe(machine, machines);
+      RaftNode<Applied<R>> node = runner.host.group(1, hosted, Members.of("1=test:1"));
       runner.host.start();
       return new Run<>(runner, node, machine);
     } catch (IOException | RuntimeException | Error e) {
@@ -351,6 +402,9 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   }
 
   private void requireNoFailure() {
+    if (twin != null) {
+      twin.requireNoFailure();
+    }
     if (failure != null) {
       throw new IllegalStateException(
           "the state machine has failed, which would halt every member: " + failure, failure);

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.service;
+
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.service.Difference.Place;
+import dev.balsa.raft.simulator.service.TwinMachine.Result;
+import dev.balsa.raft.simulator.service.TwinMachine.View;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a restore changes nothing in a machine on the heap. Each log entry runs on three:
+ *
+ * <ul>
+ *   <li>The <i>reference</i> never restores.
+ *   <li>The <i>restarted</i> machine is a new object with the snapshot from before the entry, like
+ *       a member after a restart.
+ *   <li>The <i>used</i> machine applies the entry, restores that snapshot, and applies it again,
+ *       like a running member that installs a snapshot.
+ * </ul>
+ *
+ * <p>A difference throws an {@link AssertionError} for the user, after which the twin is unusable.
+ *
+ * <p><b>Threads.</b> One at a time.
+ */
+@NullMarked
+public final class Twin {
+  private static final String OUTSIDE_INPUT =
+      "apply depends on something outside the state, such as the local clock, a random number, a static field or the order of a hash table";
+  private static final String NOT_CLEARED =
+      "restoreState does not clear the old state. It also runs on a machine that is in use, so it must replace every field";
+
+  private final Runnable betweenRuns;
+  private Supplier<? extends TypedMachine<?, ?>> machines;
+  private TwinMachine reference;
+  private TwinMachine used;
+  private Restart restart;
+
+  /** What the last entry was, such as "index 7, Take[]". */
+  private String step = "the start";
+
+  /**
+   * The reference's latest view, and a new machine that has restored it.
+   *
+   * @param places where its fields differ from the reference's. That alone is no fault, because a
+   *     field may be a cache; it explains a later difference
+   */
+  private record Restart(View view, TwinMachine machine, List<Place> places) {}
+
+  /** Starts from an empty state. The supplier is called for each entry. */
+  public Twin(Supplier<? extends TypedMachine<?, ?>> machines) {
+    this(machines, () -> {});
+  }
+
+  /** {@code betweenRuns} runs after the reference has applied an entry, and before the others. */
+  public Twin(Supplier<? extends TypedMachine<?, ?>> machines, Runnable betweenRuns) {
+    this.machines = machines;
+    this.betweenRuns = betweenRuns;
+    reference = new TwinMachine(machines.get());
+    used = new TwinMachine(machines.get());
+    if (reference.isSameObject(used)) {
+      throw new IllegalArgumentException(
+          "the supplier returned the same machine twice; the twin needs a new one from each call");
+    }
+    restart = restartFromReference();
+  }
+
+  /** Whether the machine keeps its state on the heap. */
+  public static boolean supports(Object machine) {
+    return machine instanceof TypedStateMachine<?, ?, ?>;
+  }
+
+  /** Applies the next committed entry. Throws what the reference throws. */
+  public void apply(long index, byte[] entry) {
+    step = "index " + index + ", " + reference.describe(entry);
+    View usedView = view(used);
+    Result first = used.tryApply(index, entry);
+    requireUnchanged(usedView);
+    restore(used, restart.view);
+    String kept = explainInUsed(Difference.between(reference.machine, used.machine).places());
+    String leftOver = difference(used, "after a restore into a used machine", NOT_CLEARED);
+
+    Result expected = reference.apply(index, entry);
+    requireUnchanged(restart.view);
+    betweenRuns.run();
+
+    String lost = explain(restart.places);
+    requireSameRun(restart.machine, expected, restart.machine.tryApply(index, entry), lost);
+    restart = restartFromReference();
+
+    // Last, because a field that is missing shows here too, and has a better explanation above.
+    if (leftOver != null) {
+      throw failure(leftOver, NOT_CLEARED, null);
+    }
+    requireSameRun(used, expected, used.tryApply(index, entry), kept);
+    requireSameResult(expected, first, kept);
+  }
+
+  /** Continues with other code, as a member does that restarts from its snapshot. */
+  public void upgrade(Supplier<? extends TypedMachine<?, ?>> newCode) {
+    step = "the change of code";
+    machines = newCode;
+    reference = restore(new TwinMachine(newCode.get()), restart.view);
+    used = restore(new TwinMachine(newCode.get()), restart.view);
+    restart = restartFromReference();
+  }
+
+  /** Requires the reference's state of a machine that has applied the same entries in a host. */
+  public void requireSameState(TypedMachine<?, ?> hosted) {
+    TwinMachine machine = new TwinMachine(hosted);
+    requireNothingDropped(view(machine));
+    requireSameState(
+        machine,
+        "in the machine under test",
+        "a read changes the state; or new code applies old commands differently, without asking version(); or "
+            + OUTSIDE_INPUT);
+  }
+
+  /** Requires that a query gives a restarted machine's client this answer too. */
+  public void requireSameAnswer(
+      Function<Object, @Nullable Object> query, long epochMillis, @Nullable Object answer) {
+    if (answer instanceof TypedMachine<?, ?>) {
+      return;
+    }
+    Object other = restart.machine.read(query, epochMillis);
+    for (Place place : Difference.between(answer, other).places()) {
+      // An answer may be copied from a hash table, whose order is not part of the state.
+      if (!place.isOrder() && !restart.places.isEmpty()) {
+        throw failure(
+            "a read's answer has %s after a restore, but %s without one"
+                .formatted(place.actual(), place.expected()),
+            explain(restart.places) + ". Mark a field transient if it is not replicated",
+            null);
+      }
+    }
+  }
+
+  private Restart restartFromReference() {
+    View view = view(reference);
+    requireNothingDropped(view);
+    TwinMachine machine = restore(new TwinMachine(machines.get()), view);
+    List<Place> places = Difference.between(reference.machine, machine.machine).places();
+    requireSameState(machine, "after a restore", explain(places));
+    return new Restart(view, machine, places);
+  }
+
+  private View view(TwinMachine machine) {
+    try {
+      return machine.view();
+    } catch (Exception e) {
+      throw failure(
+          "no snapshot can be written: " + e, "state() returns a value that its codec refuses", e);
+    }
+  }
+
+  private TwinMachine restore(TwinMachine machine, View view) {
+    try {
+      machine.restore(view);
+      return machine;
+    } catch (Exception e) {
+      throw failure(
+          "the snapshot cannot be restored: " + e,
+          "restoreState fails, or the state's codec does not read what it wrote",
+          e);
+    }
+  }
+
+  private void requireNothingDropped(View view) {
+    if (!view.dropped().isEmpty()) {
+      throw failure(
+          "a snapshot leaves out the value of " + String.join(" and ", view.dropped()),
+          "a @Since component of the state is filled before the version is raised. Check version() first, or fill it in a migration",
+          null);
+    }
+  }
+
+  private void requireUnchanged(View view) {
+    if (view.hasChanged()) {
+      throw failure(
+          "it has changed the value that state() returned before it",
+          "state() returns the live state or a shallow copy. Another thread encodes that value while commands are applied, so copy every mutable part",
+          null);
+    }
+  }
+
+  private void requireSameRun(TwinMachine machine, Result expected, Result actual, String mistake) {
+    requireSameResult(expected, actual, mistake);
+    requireSameState(machine, "if the command follows a restore", mistake);
+  }
+
+  private void requireSameResult(Result expected, Result actual, String mistake) {
+    if (!expected.matches(actual)) {
+      throw failure(
+          "it %s after a restore, but %s without one".formatted(actual.text(), expected.text()),
+          mistake,
+          actual.failure());
+    }
+  }
+
+  private void requireSameState(TwinMachine machine, String when, String mistake) {
+    String difference = difference(machine, when, mistake);
+    if (difference != null) {
+      throw failure(difference, mistake, null);
+    }
+  }
+
+  private @Nullable String difference(TwinMachine machine, String when, String mistake) {
+    try {
+      String difference = machine.differenceFrom(reference);
+      return difference == null ? null : when + ", " + difference;
+    } catch (Exception e) {
+      throw failure("the state cannot be written %s: %s".formatted(when, e), mistake, e);
+    }
+  }
+
+  private static String explain(List<Place> places) {
+    return places.isEmpty()
+        ? OUTSIDE_INPUT
+        : String.join("; or ", places.stream().map(Twin::explain).toList());
+  }
+
+  private static String explain(Place place) {
+    String fact =
+        "a restore changes %s from %s to %s"
+            .formatted(place.path(), place.expected(), place.actual());
+    return place.isOrder()
+        ? "an order is lost: %s. Copy it with an ordered type, such as LinkedHashMap, in both state() and restoreState; Map.copyOf, Set.copyOf and hash tables lose it"
+            .formatted(fact)
+        : "a field is missing from state() or restoreState: " + fact;
+  }
+
+  private String explainInUsed(List<Place> places) {
+    // If a restart loses the same field, the fault is not particular to a used machine.
+    List<String> lost = restart.places.stream().map(Place::path).toList();
+    for (Place place : places) {
+      if (!lost.contains(place.path())) {
+        return "%s: %s is %s instead of %s"
+            .formatted(NOT_CLEARED, place.path(), place.actual(), place.expected());
+      }
+    }
+    return explain(places);
+  }
+
+  private AssertionError failure(String difference, String mistake, @Nullable Throwable cause) {
+    return new AssertionError(
+        "the twin has found a fault at %s\n  difference: %s\n  likely mistake: %s"
+            .formatted(step, difference, mistake),
+        cause);
+  }
+}
