@@ -133,6 +133,9 @@ public final class HostMetrics {
   /** Reads answered. */
   public final Counter readsServed;
 
+  /** Nanoseconds that the reads of {@link RaftNode#readWhen} have taken on the apply threads. */
+  public final Counter waiterNanos;
+
   /** Linearizable reads answered from this member's lease. */
   public final Counter leaseReads;
 
@@ -255,6 +258,7 @@ public final class HostMetrics {
     entriesCommitted = new Counter(meters.entriesCommitted);
     entriesApplied = new Counter(meters.entriesApplied);
     readsServed = new Counter(meters.readsServed);
+    waiterNanos = new Counter(meters.waiterNanos);
     leaseReads = new Counter(meters.leaseReads);
     readIndexReads = new Counter(meters.readIndexReads);
     readBatches = new Counter(meters.readBatches);

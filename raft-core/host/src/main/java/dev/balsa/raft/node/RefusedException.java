@@ -32,6 +32,12 @@ public final class RefusedException extends RaftException {
   /** The {@link #code} of a raise for which the members have different migrations. */
   public static final String MIGRATIONS_DIFFER = "MIGRATIONS_DIFFER";
 
+  /**
+   * The {@link #code} of the {@code TIMED_OUT} of {@link RaftNode#readWhen} if its condition did
+   * not hold in time. Without this code, the member could not read at all.
+   */
+  public static final String CONDITION_NOT_MET = "CONDITION_NOT_MET";
+
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;

@@ -27,6 +27,7 @@ import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -166,6 +168,34 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
   public <T extends @Nullable Object> CompletableFuture<T> read(long shard, Function<M, T> query) {
     return replica(shard)
         .thenCompose(replica -> replica.node().read(() -> query.apply(replica.machine())));
+  }
+
+  /**
+   * Waits on this host's replica until the query's answer meets a condition, as {@link
+   * RaftNode#readWhen}. It can also fail as {@link #replica} does; the timeout counts from when
+   * that has found the replica. If the replica moves away, the call is refused, and the next one
+   * fails with {@code NOT_HERE}, which names the hosts to use.
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> readWhen(
+      long shard, Function<M, T> query, Predicate<? super T> condition, Duration timeout) {
+    Objects.requireNonNull(query, "query");
+    Objects.requireNonNull(condition, "condition");
+    Objects.requireNonNull(timeout, "timeout");
+    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    CompletableFuture<T> result =
+        replica(shard)
+            .thenCompose(
+                replica -> {
+                  CompletableFuture<T> waiter =
+                      replica
+                          .node()
+                          .readWhen(() -> query.apply(replica.machine()), condition, timeout);
+                  // A composed future does not pass its cancellation on.
+                  var unused = ended.thenRun(() -> waiter.cancel(false));
+                  return waiter;
+                });
+    var unused = result.whenComplete((answer, failure) -> ended.complete(true));
+    return result;
   }
 
   /**

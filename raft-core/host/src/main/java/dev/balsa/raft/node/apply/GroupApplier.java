@@ -73,6 +73,7 @@ public final class GroupApplier<R> {
   private GroupHandle group;
   private LongConsumer onApplied;
   private LongSupplier readClock = () -> 0;
+  private Runnable onChange = () -> {};
   private long applied;
 
   private boolean isReportDue;
@@ -390,6 +391,7 @@ public final class GroupApplier<R> {
     onAppliedTo(entries.get(entries.size() - 1).index());
     batch.succeed();
     servePark();
+    onChange.run();
     return true;
   }
 
@@ -439,6 +441,7 @@ public final class GroupApplier<R> {
     } else {
       expireReads(Long.MAX_VALUE, refusal);
     }
+    onChange.run();
   }
 
   /** Whether the replica has settled at the entry of its halt. */
@@ -521,6 +524,7 @@ public final class GroupApplier<R> {
       recovery.onRestored();
     }
     servePark();
+    onChange.run();
   }
 
   /**
@@ -657,10 +661,8 @@ public final class GroupApplier<R> {
       batch.serve(applied, obstacle);
       return;
     }
-    // A query may use the database's files or another connection, which show only commits.
-    // The commit for an earlier batch of reads may have failed, and lost answered commands.
-    if (transaction != null && (!commit() || isFenced() || health.hasFailed())) {
-      batch.serve(applied, () -> new Refusal(Refusal.Reason.RESTORING, 0, NOT_COMMITTED));
+    if (transaction != null && batch.needsState() && !commitForReads()) {
+      batch.serve(applied, GroupApplier::notCommitted);
       return;
     }
     // A batch holds reads of one kind.
@@ -671,12 +673,40 @@ public final class GroupApplier<R> {
     }
 
     context.metrics.readsServed.add(batch.reads().size());
+    runReads(() -> batch.serve(applied, obstacle));
+  }
+
+  /** Runs queries outside a batch of reads. Returns null, or why they could not run. */
+  Refusal runQueries(Runnable queries) {
+    if (transaction != null && !commitForReads()) {
+      return notCommitted();
+    }
+    runReads(queries);
+    return null;
+  }
+
+  private boolean commitForReads() {
+    // A query may use the database's files or another connection, which show only commits.
+    // The commit for an earlier batch of reads may have failed, and lost answered commands.
+    return commit() && !isFenced() && !health.hasFailed();
+  }
+
+  private static Refusal notCommitted() {
+    return new Refusal(Refusal.Reason.RESTORING, 0, NOT_COMMITTED);
+  }
+
+  private void runReads(Runnable reads) {
     MachineControl control = control();
     if (control == null) {
-      batch.serve(applied, obstacle);
+      reads.run();
     } else {
-      control.runReads(readClock.getAsLong(), () -> batch.serve(applied, obstacle));
+      control.runReads(readClock.getAsLong(), reads);
     }
+  }
+
+  /** Sets what runs after a batch, a restore, and a change of the suspension. Called once. */
+  void onChange(Runnable listener) {
+    onChange = listener;
   }
 
   /** Sets the source of the time that reads see. Called before the group starts. */

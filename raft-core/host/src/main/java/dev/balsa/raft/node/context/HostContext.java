@@ -48,6 +48,12 @@ public final class HostContext {
   /** Bounds reads at an index separately, since that index may never come. */
   public final RequestGate indexReads;
 
+  /** Bounds the reads that wait for a condition, likewise. */
+  public final RequestGate waiters;
+
+  /** The time on {@link #clock} until which those reads have used up their share of a thread. */
+  public final AtomicLong waitersPaidUntil = new AtomicLong(Long.MIN_VALUE);
+
   /**
    * The highest request number that a stopped group has used. A group that starts continues above
    * it: within one boot epoch the leader drops a repeated number as a duplicate, and a late answer
@@ -144,6 +150,7 @@ public final class HostContext {
     this.directory = new OwnDirectory(storage, options.repair(), fetches, loops, levels);
     this.gate = new RequestGate(options.inboxCapacity(), options.inboxBytes());
     this.indexReads = new RequestGate(options.inboxCapacity(), 0);
+    this.waiters = new RequestGate(options.inboxCapacity(), 0);
     this.localReads = new RequestGate(options.inboxCapacity(), 0);
     this.state = new HostState(identity.member(), listener, control, loops);
     this.repairs = new Repairs(identity.member(), metrics, listener, control);

@@ -65,6 +65,9 @@ public final class Meters {
   @Help(unit = "reads", text = "Reads answered")
   public final Count readsServed = new Count();
 
+  @Help(unit = "nanoseconds", text = "Time that waiting reads have taken on the apply threads")
+  public final Count waiterNanos = new Count();
+
   @Help(unit = "reads", text = "Linearizable reads answered from this member's lease")
   public final Count leaseReads = new Count();
 
@@ -235,6 +238,9 @@ public final class Meters {
 
   @Help(unit = "requests", text = "Unanswered requests that count toward inboxCapacity")
   public final Gauge requestsPending = new Gauge();
+
+  @Help(unit = "reads", text = "Reads that wait for a condition")
+  public final Gauge waiters = new Gauge();
 
   @Help(unit = "bytes", text = "Bytes of unanswered commands")
   public final Gauge requestBytesPending = new Gauge();

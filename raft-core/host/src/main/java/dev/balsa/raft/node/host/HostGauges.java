@@ -65,6 +65,7 @@ final class HostGauges {
                 .min(Long::compareUnsigned)
                 .orElse(0L));
     meters.requestsPending.readFrom(context.gate::count);
+    meters.waiters.readFrom(context.waiters::count);
     meters.requestBytesPending.readFrom(context.gate::bytes);
     meters.sessionsOpen.readFrom(typed(groups, MachineControl::openSessions));
     meters.sessionTableBytes.readFrom(typed(groups, MachineControl::sessionBytes));

@@ -4,6 +4,8 @@ package dev.balsa.raft.node.loop;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.apply.ParkedReads;
+import dev.balsa.raft.node.apply.WaiterGuard;
+import dev.balsa.raft.node.apply.Waiters;
 import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.check.StateChecks;
 import dev.balsa.raft.node.context.GroupCore;
@@ -68,6 +70,7 @@ public final class GroupFeatures<R> {
   public final GroupRecovery recovery;
   public final GroupLeases leases;
   public final LeaderTerm leaderTerm;
+  public final Waiters waiters;
   final ApplyLag lag;
   final GroupSleep sleep;
   final GroupClients<R> clients;
@@ -159,6 +162,7 @@ public final class GroupFeatures<R> {
     this.captures = new GroupCaptures(context, loop, core, snapshots, control);
     RequestInbox requests = loop.requests();
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
+    this.waiters = new Waiters(context, loop, applier, host.delays());
     this.checks =
         checked == null ? null : new StateChecks(context, loop, core, queries, requests, checked);
     SuspensionWatch suspension =
@@ -222,6 +226,7 @@ public final class GroupFeatures<R> {
             placement,
             new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
             new ParkedReads(context, loop, core, applier),
+            new WaiterGuard(context, loop, waiters, requests, self::isRemoved),
             applier.idleCommits(),
             leases,
             leaderTerm);

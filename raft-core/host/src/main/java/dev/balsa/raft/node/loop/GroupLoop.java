@@ -549,6 +549,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   public void abort(Executor callbacks) {
     features.leaderTerm.abort(callbacks);
     features.leases.abort(callbacks);
+    features.waiters.abort(callbacks);
     if (features.checks != null) {
       features.checks.abort(callbacks);
     }

@@ -8,6 +8,7 @@ import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.Task;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -22,8 +23,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The futures of {@code RaftNode.after} for the groups of one loop. They are kept by the clock and
- * not by ticks, so they can be shorter than a tick, and a group takes no turn for them.
+ * The futures of {@code RaftNode.after}, and the timers of waiting reads, for the groups of one
+ * loop. They are kept by the clock and not by ticks, so they can be shorter than a tick, and a
+ * group takes no turn for them.
  *
  * <p><b>Threads.</b> Any. No future is completed under the lock.
  */
@@ -34,7 +36,14 @@ public final class Delays {
 
   private static final Refusal STOPPED = new Refusal(Refusal.Reason.STOPPED, 0);
 
-  private record Delay(long dueNanos, long order, GroupHealth group, CompletableFuture<?> future) {}
+  /** Keeps the host's own delays of a group from counting toward the limit of the user's. */
+  private record Owner(GroupHealth group, boolean isBounded) {}
+
+  private record Delay(long dueNanos, long order, Owner owner, CompletableFuture<?> future) {
+    GroupHealth group() {
+      return owner.group;
+    }
+  }
 
   private final HostContext context;
   private final NanoClock clock;
@@ -43,7 +52,7 @@ public final class Delays {
       new TreeSet<>(Comparator.comparingLong(Delay::dueNanos).thenComparingLong(Delay::order));
 
   /** All that are unfinished: those that wait, and those on their way to the apply worker. */
-  private final Map<GroupHealth, Set<Delay>> open = new HashMap<>();
+  private final Map<Owner, Set<Delay>> open = new HashMap<>();
 
   private long lastOrder;
   private volatile long dueNanos = Long.MAX_VALUE;
@@ -65,6 +74,22 @@ public final class Delays {
       BooleanSupplier isStopped,
       Duration duration,
       CompletableFuture<?> future) {
+    return add(new Owner(group, true), isStopped, duration, future);
+  }
+
+  /**
+   * As {@link #add}, for a caller that bounds its delays. Does nothing if the group is stopping.
+   */
+  public void addUnbounded(
+      GroupHealth group,
+      BooleanSupplier isStopped,
+      Duration duration,
+      CompletableFuture<?> future) {
+    var unused = add(new Owner(group, false), isStopped, duration, future);
+  }
+
+  private @Nullable Refusal add(
+      Owner owner, BooleanSupplier isStopped, Duration duration, CompletableFuture<?> future) {
     long nanos =
         duration.isNegative()
             ? 0
@@ -76,18 +101,18 @@ public final class Delays {
       if (context.state.closing || isStopped.getAsBoolean()) {
         return STOPPED;
       }
-      Set<Delay> ofGroup = open.computeIfAbsent(group, key -> new LinkedHashSet<>());
-      if (ofGroup.size() >= context.options.inboxCapacity()) {
+      Set<Delay> ofGroup = open.computeIfAbsent(owner, key -> new LinkedHashSet<>());
+      if (owner.isBounded && ofGroup.size() >= context.options.inboxCapacity()) {
         return new Refusal(
             Refusal.Reason.OVERLOADED,
             0,
             ofGroup.size()
                 + " delays of group "
-                + group.id()
+                + owner.group.id()
                 + " are pending, which is the limit set by inboxCapacity; cancel those that are no"
                 + " longer needed or raise the option");
       }
-      delay = new Delay(clock.nanoTime() + nanos, ++lastOrder, group, future);
+      delay = new Delay(clock.nanoTime() + nanos, ++lastOrder, owner, future);
       ofGroup.add(delay);
       waiting.add(delay);
       isFirst = delay.dueNanos < dueNanos;
@@ -116,7 +141,7 @@ public final class Delays {
       while (!waiting.isEmpty() && waiting.first().dueNanos <= now) {
         Delay delay = waiting.first();
         waiting.remove(delay);
-        delay.group.applies().add(Task.of(() -> complete(delay)));
+        delay.group().applies().add(Task.of(() -> complete(delay)));
         count++;
       }
       updateDue();
@@ -139,14 +164,15 @@ public final class Delays {
   }
 
   private synchronized List<Delay> openOf(GroupHealth group) {
-    List<Delay> delays = List.copyOf(open.getOrDefault(group, Set.of()));
+    List<Delay> delays = new ArrayList<>(open.getOrDefault(new Owner(group, true), Set.of()));
+    delays.addAll(open.getOrDefault(new Owner(group, false), Set.of()));
     delays.forEach(waiting::remove);
     updateDue();
     return delays;
   }
 
   private void complete(Delay delay) {
-    if (delay.group.hasFailed()) {
+    if (delay.group().hasFailed()) {
       // A job must not run on a state machine that has failed.
       refuse(delay);
       return;
@@ -161,9 +187,9 @@ public final class Delays {
   }
 
   private synchronized void remove(Delay delay) {
-    Set<Delay> ofGroup = open.get(delay.group);
+    Set<Delay> ofGroup = open.get(delay.owner);
     if (ofGroup != null && ofGroup.remove(delay) && ofGroup.isEmpty()) {
-      open.remove(delay.group);
+      open.remove(delay.owner);
     }
     waiting.remove(delay);
     updateDue();

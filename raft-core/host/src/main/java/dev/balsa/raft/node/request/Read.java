@@ -25,6 +25,9 @@ public final class Read<T> extends Request<T> {
   /** The index that a lease has given it; 0 if none has. Set before it is queued. */
   public long leaseIndex;
 
+  /** Whether {@link #barrier} has made it. */
+  boolean isBarrier;
+
   public Read(
       RequestGate gate, boolean isLocal, LongFunction<T> query, CompletableFuture<T> future) {
     this(gate, isLocal, 0, query, future);
@@ -40,6 +43,15 @@ public final class Read<T> extends Request<T> {
     this.minIndex = minIndex;
     this.isLocal = isLocal;
     this.query = query;
+  }
+
+  /** A linearizable read that does not look at the state. Its owner bounds how many there are. */
+  public static Read<Long> barrier(CompletableFuture<Long> future) {
+    RequestGate own = new RequestGate(1, 0);
+    own.maybeEnter(0);
+    Read<Long> barrier = new Read<>(own, false, index -> index, future);
+    barrier.isBarrier = true;
+    return barrier;
   }
 
   /** Runs the query; everything up to {@code index} is applied. */

@@ -24,6 +24,16 @@ public record ReadBatch(List<Read<?>> reads) {
     }
   }
 
+  /** Whether any of them, or its caller, may look at the state. */
+  public boolean needsState() {
+    for (int i = 0; i < reads.size(); i++) {
+      if (!reads.get(i).isBarrier) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void refuse(Refusal refusal) {
     for (int i = 0; i < reads.size(); i++) {
       reads.get(i).refuse(refusal);

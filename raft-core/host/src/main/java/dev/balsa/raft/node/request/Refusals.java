@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.sched.RequestGate;
+import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /** The refusals that the host makes itself, each with the value, the limit and the remedy. */
@@ -38,6 +39,24 @@ public final class Refusals {
             + " and inboxBytes is "
             + options.inboxBytes()
             + " for all groups together; retry later or raise these options");
+  }
+
+  public static Refusal tooManyWaiters(NodeOptions options, RequestGate all, long leader) {
+    return new Refusal(
+        Reason.OVERLOADED,
+        leader,
+        all.count()
+            + " reads wait for a condition; the limit is inboxCapacity="
+            + options.inboxCapacity()
+            + " for all groups together, of which no group gets more than it leaves free; cancel"
+            + " those that are no longer needed or raise the option");
+  }
+
+  public static Refusal conditionNotMet(Duration timeout) {
+    return new Refusal(
+        Reason.TIMED_OUT,
+        0,
+        "the condition did not hold within the timeout of " + timeout.toMillis() + " ms");
   }
 
   static Refusal backlogged(NodeOptions options, long bytes, long leader) {
