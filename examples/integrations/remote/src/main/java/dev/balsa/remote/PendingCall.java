@@ -11,7 +11,10 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class PendingCall {
   final Request.Builder request;
-  final long startNanos = System.nanoTime();
+  long startNanos = System.nanoTime();
+
+  /** It is one attempt of an ordered session, which numbers and retries its commands itself. */
+  boolean isOrdered;
 
   /** Completed once by the loop, also with a failure as a response. */
   final CompletableFuture<Response> result = new CompletableFuture<>();

@@ -7,6 +7,7 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftException;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.common.Wire;
@@ -41,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client of {@link RemoteServer}s. It finds each shard's hosts, prefers the leader, and retries
  * through one session per shard, so that a command is applied at most once, and exactly once if its
- * call succeeds. Calls in flight together may run in any order.
+ * call succeeds. Calls in flight together may run in any order, except in an {@linkplain
+ * #openOrderedSession(long) ordered session}.
  *
  * <p>Futures fail with a {@link RaftException}: a {@link RemoteRefusedException} if the call had no
  * effect, and otherwise an {@link OutcomeUnknownException}. Cancelling one does not stop its call.
@@ -146,6 +148,20 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
         : CompletableFuture.failedFuture(new RemoteRefusedException("INVALID_COMMAND", problem));
   }
 
+  /** Opens an ordered session in the only group. */
+  public CompletableFuture<OrderedSession<C, Indexed<R>>> openOrderedSession() {
+    return openOrderedSession(0);
+  }
+
+  /**
+   * Opens a session whose commands a shard applies in the order of their calls. It needs feature
+   * level 5. Its open commands count toward {@code maxRequests}, and one beyond that ends it. So
+   * does a command that is the oldest for {@code timeout}, or closing this client.
+   */
+  public CompletableFuture<OrderedSession<C, Indexed<R>>> openOrderedSession(long shard) {
+    return RemoteChannel.open(this, openSession.toBuilder().setShard(shard), hosts.loop, timeout);
+  }
+
   /** On the wire, an empty key means no deduplication, and all unpaired surrogates are equal. */
   private static @Nullable String problemOf(@Nullable String key) {
     if (key == null || key.isEmpty() || key.length() > MAX_KEY_CHARS) {
@@ -163,13 +179,17 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   private CompletableFuture<Indexed<R>> write(Request.Builder request, C command) {
-    return call(
-        "INVALID_COMMAND",
-        () ->
-            request
-                .setCommand(encode(protocol.commands(), command))
-                .setComponentVersion(protocol.results().newestComponentVersion()),
-        response -> new Indexed<>(response.getIndex(), decode(protocol.results(), response)));
+    return call("INVALID_COMMAND", () -> withCommand(request, command), this::resultOf);
+  }
+
+  Request.Builder withCommand(Request.Builder request, C command) {
+    return request
+        .setCommand(encode(protocol.commands(), command))
+        .setComponentVersion(protocol.results().newestComponentVersion());
+  }
+
+  Indexed<R> resultOf(Response response) {
+    return new Indexed<>(response.getIndex(), decode(protocol.results(), response));
   }
 
   /** A linearizable query of the only group. */
@@ -215,32 +235,51 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     }
   }
 
-  private <T> CompletableFuture<T> call(
+  <T> CompletableFuture<T> call(
       String reasonIfInvalid, Supplier<Request.Builder> request, Function<Response, T> decoder) {
-    PendingCall call;
     try {
-      call = new PendingCall(request.get());
+      return send(new PendingCall(admit(reasonIfInvalid, request)), decoder, this::release);
+    } catch (RemoteRefusedException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Builds a request and takes one of {@code maxRequests} for it, or throws the refusal. */
+  Request.Builder admit(String reasonIfInvalid, Supplier<Request.Builder> request) {
+    Request.Builder built;
+    try {
+      built = request.get();
     } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(
-          new RemoteRefusedException(reasonIfInvalid, "the request does not encode: " + e));
+      throw new RemoteRefusedException(reasonIfInvalid, "the request does not encode: " + e);
     } catch (StackOverflowError e) {
-      return CompletableFuture.failedFuture(
-          new RemoteRefusedException(
-              "TOO_LARGE", "the request is nested too deeply for its codec to encode; flatten it"));
+      throw new RemoteRefusedException(
+          "TOO_LARGE", "the request is nested too deeply for its codec to encode; flatten it");
     }
     if (!capacity.tryAcquire()) {
-      return CompletableFuture.failedFuture(
-          new RemoteRefusedException(
-              "OVERLOADED",
-              "the client has maxRequests="
-                  + maxRequests
-                  + " calls in flight; wait for some, or raise the limit"));
+      throw new RemoteRefusedException(
+          "OVERLOADED",
+          "the client has maxRequests="
+              + maxRequests
+              + " calls in flight; wait for some, or raise the limit");
     }
+    return built;
+  }
+
+  void release() {
+    capacity.release();
+  }
+
+  boolean isClosed() {
+    return isClosed.get();
+  }
+
+  /** Runs {@code onEnd} before the future completes. */
+  <T> CompletableFuture<T> send(PendingCall call, Function<Response, T> decoder, Runnable onEnd) {
     CompletableFuture<T> future = new ClientFuture<>(hosts.loop);
     var unused =
         call.result.thenAccept(
             response -> {
-              capacity.release();
+              onEnd.run();
               if (response.hasFailure()) {
                 future.completeExceptionally(exception(response.getFailure()));
                 return;

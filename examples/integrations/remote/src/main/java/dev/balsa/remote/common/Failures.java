@@ -35,6 +35,7 @@ public final class Failures {
           "LEARNER_BEHIND",
           "RESTORING",
           "LIMIT_REACHED",
+          "OUT_OF_ORDER",
           "NOT_HERE",
           "BUSY",
           "NO_QUORUM",

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.spi.StateMachine;
@@ -98,14 +99,26 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
             .openSession()
             .thenApply(session -> () -> from(node).setSession(session.id()));
       }
+      case OPEN_ORDERED_SESSION -> openOrdered(node, request, output);
       case CLOSE_SESSION ->
           client(node, output)
               .closeSession(request.getCloseSession())
               .thenApply(none -> () -> from(node));
       case OPERATION_NOT_SET ->
           throw new RequestRefusedException(
-              "INVALID", "set one of command, query, open_session and close_session");
+              "INVALID", "set one of the fields of Request.operation that this server knows");
     };
+  }
+
+  private CompletableFuture<Reply> openOrdered(
+      RaftNode<Applied<R>> node, Request request, Output output) {
+    requireSameRecords(protocol.commands(), request.getCommandRecords());
+    requireSameRecords(protocol.results(), request.getResultRecords());
+    int window = SessionLimits.of(node).orElse(SessionLimits.DEFAULT).maxUnacknowledged();
+    return client(node, output)
+        .openOrderedSession()
+        .thenApply(
+            session -> () -> from(node).setSession(session.id()).setMaxUnacknowledged(window));
   }
 
   private TypedClient<C, R> client(RaftNode<Applied<R>> node, Output output) {

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.service.OrderedSession;
+import dev.balsa.remote.proto.Empty;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import io.netty.channel.EventLoop;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Carries an ordered session's attempts through a {@link RemoteClient}, on the route of its other
+ * calls to that shard.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>> {
+  /** What a server without ordered sessions says, to which the operation looks unset. */
+  private static final String OLDER_SERVER =
+      "set one of command, query, open_session and close_session";
+
+  private final RemoteClient<C, R, ?, ?> client;
+  private final EventLoop loop;
+  private final long shard;
+  private final long session;
+  private final int maxUnacknowledged;
+  private final AtomicInteger openCommands = new AtomicInteger();
+
+  /** When the oldest open command became the oldest. */
+  private volatile long progressNanos;
+
+  private RemoteChannel(
+      RemoteClient<C, R, ?, ?> client, EventLoop loop, long shard, Response opened) {
+    this.client = client;
+    this.loop = loop;
+    this.shard = shard;
+    this.session = opened.getSession();
+    this.maxUnacknowledged = Math.max(1, opened.getMaxUnacknowledged());
+  }
+
+  /** Opens a session in the shard of {@code request}, which describes the client's records. */
+  static <C, R> CompletableFuture<OrderedSession<C, Indexed<R>>> open(
+      RemoteClient<C, R, ?, ?> client, Request.Builder request, EventLoop loop, Duration timeout) {
+    long shard = request.getShard();
+    CompletableFuture<OrderedSession<C, Indexed<R>>> result = new ClientFuture<>(loop);
+    var unused =
+        client
+            .call(
+                "INVALID",
+                () -> request.setOpenOrderedSession(Empty.getDefaultInstance()),
+                response -> new RemoteChannel<>(client, loop, shard, response))
+            .whenComplete(
+                (channel, failure) -> {
+                  if (failure == null) {
+                    result.complete(OrderedSession.over(channel, channel.session, timeout));
+                  } else {
+                    result.completeExceptionally(explain(failure));
+                  }
+                });
+    return result;
+  }
+
+  private static Throwable explain(Throwable failure) {
+    return failure instanceof RemoteRefusedException refused && refused.detail.equals(OLDER_SERVER)
+        ? new RemoteRefusedException(
+            "INVALID",
+            "the server runs an older release of Balsa, without ordered sessions; upgrade all hosts, then raise the feature level to 5")
+        : failure;
+  }
+
+  @Override
+  public OrderedSession.Command<Indexed<R>> prepare(C command) {
+    Request.Builder request =
+        client.admit("INVALID_COMMAND", () -> client.withCommand(Request.newBuilder(), command));
+    if (openCommands.getAndIncrement() == 0) {
+      progressNanos = System.nanoTime();
+    }
+    return new Prepared(request);
+  }
+
+  private final class Prepared implements OrderedSession.Command<Indexed<R>> {
+    /** Never changed, because the loop changes the request of each attempt. */
+    private final Request.Builder template;
+
+    Prepared(Request.Builder template) {
+      this.template = template;
+    }
+
+    @Override
+    public int bytes() {
+      return template.getCommand().size();
+    }
+
+    @Override
+    public CompletableFuture<Indexed<R>> send(long sequence, long acknowledged) {
+      PendingCall attempt =
+          new PendingCall(
+              Request.newBuilder()
+                  .setShard(shard)
+                  .setCommand(template.getCommand())
+                  .setComponentVersion(template.getComponentVersion())
+                  .setSession(session)
+                  .setSequence(sequence)
+                  .setAcknowledged(acknowledged));
+      attempt.isOrdered = true;
+      attempt.startNanos = progressNanos; // a retry does not get a new timeout
+      return client.send(attempt, client::resultOf, () -> {});
+    }
+
+    @Override
+    public void release() {
+      progressNanos = System.nanoTime();
+      openCommands.decrementAndGet();
+      client.release();
+    }
+  }
+
+  @Override
+  public int maxUnacknowledged() {
+    return maxUnacknowledged;
+  }
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public CompletableFuture<?> after(Duration pause) {
+    if (client.isClosed()) {
+      return CompletableFuture.failedFuture(
+          new RemoteRefusedException("STOPPED", "the client is closed"));
+    }
+    CompletableFuture<Boolean> timer = new ClientFuture<>(loop);
+    // A listener, because it also runs when the loop stops and cancels the task.
+    var unused =
+        loop.schedule(() -> {}, pause.toNanos(), TimeUnit.NANOSECONDS)
+            .addListener(task -> timer.complete(true));
+    return timer;
+  }
+
+  @Override
+  public CompletableFuture<?> close() {
+    if (client.isClosed()) {
+      return CompletableFuture.completedFuture(true); // it has closed its sessions
+    }
+    Request.Builder request = Request.newBuilder().setShard(shard).setCloseSession(session);
+    return client.send(new PendingCall(request), response -> true, () -> {});
+  }
+}

@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import dev.balsa.raft.node.Indexed;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.OrderedSession;
+import dev.balsa.raft.service.SessionLimits;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.proto.DataGrpc;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.ResponseBatch;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Each command adds 1, so the n-th has run in order and once exactly if its result is n. */
+class OrderedRemoteTest extends RemoteFixture {
+  private long expected;
+
+  /** Keeps more commands open than the window holds, from before the event until after it. */
+  private <T> void loadDuring(
+      OrderedSession<Long, T> session, ToLongFunction<T> sum, Callable<Future<?>> event)
+      throws Exception {
+    Future<?> started = null;
+    boolean isOver;
+    do {
+      isOver = started != null && started.isDone();
+      var calls = Stream.generate(() -> session.propose(1L)).limit(1500).toList();
+      started = started == null ? event.call() : started;
+      for (var call : calls) {
+        assertThat(sum.applyAsLong(call.get())).isEqualTo(++expected);
+      }
+    } while (!isOver);
+    started.get();
+  }
+
+  private void loadDuring(OrderedSession<Long, Indexed<Long>> session, Callable<Future<?>> event)
+      throws Exception {
+    loadDuring(session, Indexed::result, event);
+  }
+
+  private static RaftException failureOf(Future<?> call) {
+    return RaftException.from(catchThrowable(call::get));
+  }
+
+  private static int portOf(TestCluster.Host host) {
+    return Wire.address(host.address).getPort();
+  }
+
+  @Test
+  void goesOnAfterARejectionAndIsFreedWithItsClient() throws Exception {
+    cluster.isPreset = true;
+    var host = single(server -> server);
+    var client = client(host.address);
+    OrderedSession<Long, Indexed<Long>> session = client.openOrderedSession().get();
+    var calls = Stream.of(1L, Long.MIN_VALUE, 2L).map(session::propose).toList();
+
+    assertRefused(calls.get(1), "DECLINED", "too-small");
+    assertThat(calls.get(2).get().result()).isEqualTo(3);
+    client.openOrderedSession().get().close().get();
+    client.close();
+    TestCluster.await(() -> host.node.machineControl().orElseThrow().openSessions() == 0);
+    assertRefused(session.propose(1L), "STOPPED");
+    assertThat(session.isEnded()).isTrue();
+  }
+
+  @Test
+  void keepsOrderThroughLostConnectionsAndAnOverloadedServer() throws Exception {
+    Relay relay = closing(new Relay(portOf(single(server -> server.maxRequests(500)))));
+    var client = client(RemoteClient.builder(relay.address()).discovery(false));
+    var session = client.openOrderedSession().get();
+    loadDuring(
+        session,
+        () -> {
+          relay.dropConnections();
+          return CompletableFuture.completedFuture(0);
+        });
+  }
+
+  @Test
+  void aPlainSessionOutlastsAResetUnderALowLimit() throws Exception {
+    var host = single(server -> server);
+    TypedClient.of(Codec.LONG, host.node)
+        .changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(16))
+        .get();
+    Relay relay = closing(new Relay(portOf(host)));
+    var client = client(RemoteClient.builder(relay.address()).discovery(false));
+    for (int round = 0; round < 10; round++) {
+      var calls = Stream.generate(() -> client.propose(1L)).limit(15).toList();
+      if (round == 5) {
+        relay.dropConnections();
+      }
+      calls.forEach(CompletableFuture::join);
+    }
+    assertThat(client.query("total").get()).isEqualTo(150);
+  }
+
+  @Test
+  @Tag("slow")
+  void keepsOrderThroughTransfersAndAnElection() throws Exception {
+    cluster.start(directory, 3, false, server -> server);
+    var node = cluster.host(1).node;
+    var session = client(cluster.host(1).address).openOrderedSession().get();
+    for (int i = 0; i < 3; i++) {
+      long leader = node.read(() -> node.status().leader()).get();
+      loadDuring(session, () -> cluster.host(leader).node.transferLeadership(leader % 3 + 1));
+    }
+    loadDuring(
+        session, () -> CompletableFuture.runAsync(cluster.host(node.status().leader())::stop));
+  }
+
+  @Test
+  @Tag("slow")
+  void keepsOrderWhileItsShardMoves() throws Exception {
+    var shards = cluster.start(directory, 3, true, server -> server).host(1).shards;
+    shards.create(7, Set.of(2L)).get();
+    var remote = client(cluster.host(1).address).openOrderedSession(7).get();
+    loadDuring(remote, () -> shards.move(7, 2, 3));
+
+    shards.create(8, Set.of(1L, 2L)).get();
+    expected = 0;
+    var staying = shards.client(8).openOrderedSession().get();
+    var leaving = cluster.host(2).shards.client(8).openOrderedSession().get();
+    loadDuring(staying, Applied::value, () -> shards.move(8, 2, 3));
+    RaftException left = failureOf(leaving.propose(1L));
+    assertThat(left.reasonName()).isEqualTo("NOT_HERE");
+    assertThat(leaving.isEnded()).isTrue();
+  }
+
+  @Test
+  void aCommandThatIsRefusedForGoodEndsTheSession() throws Exception {
+    var host = single(server -> server);
+    CountDownLatch mayApply = new CountDownLatch(1);
+    var client = client(RemoteClient.builder(host.address).maxRequests(2));
+    var session = client.openOrderedSession().get();
+    host.machine.onApply = () -> catchThrowable(mayApply::await);
+    var calls = Stream.generate(() -> session.propose(1L)).limit(4).toList();
+    assertThat(calls).noneMatch(Future::isDone);
+    mayApply.countDown();
+
+    assertThat(calls.get(1).get().result()).isEqualTo(2);
+    assertRefused(calls.get(2), "OVERLOADED", "maxRequests=2");
+    assertThat(failureOf(calls.get(3)).mayHaveEffect()).isFalse();
+    assertThat(client.query("total").get()).isEqualTo(2);
+  }
+
+  @Test
+  void givingUpNeverCallsACommandRefusedThatHasRun() throws Exception {
+    var host = single(server -> server);
+    Relay relay = closing(new Relay(portOf(host)));
+    var builder = RemoteClient.builder(relay.address()).discovery(false);
+    var client = client(builder.timeout(Duration.ofMillis(1500)));
+    var session = client.openOrderedSession().get();
+    relay.dropsResponses = true;
+    var calls = List.of(session.propose(1L), session.propose(1L));
+    TestCluster.await(() -> host.machine.total == 2);
+    relay.cut();
+
+    calls.forEach(call -> assertUnknown(call, "has ended"));
+    assertThat(failureOf(session.propose(1L)).mayHaveEffect()).isFalse();
+  }
+
+  @Test
+  void anOlderServerIsNamedAsTheCause() throws Exception {
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new OlderServer())
+            .build()
+            .start();
+    closing(server::shutdownNow);
+
+    assertRefused(
+        client("127.0.0.1:" + server.getPort()).openOrderedSession(), "older release", "upgrade");
+  }
+
+  /** Answers as release 9230b7e9 does to an operation that it does not know. */
+  private static final class OlderServer extends DataGrpc.DataImplBase {
+    @Override
+    public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
+      out.onNext(ResponseBatch.newBuilder().setMaxMessageBytes(1 << 20).build());
+      String why = "set one of command, query, open_session and close_session";
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(RequestBatch batch) {
+          for (Request request : batch.getRequestsList()) {
+            Response.Builder refusal =
+                Response.newBuilder()
+                    .setId(request.getId())
+                    .setFailure(Failures.refused("INVALID", why));
+            out.onNext(ResponseBatch.newBuilder().addResponses(refusal).build());
+          }
+        }
+
+        @Override
+        public void onError(Throwable error) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+  }
+}
