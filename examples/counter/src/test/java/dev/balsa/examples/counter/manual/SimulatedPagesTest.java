@@ -4,7 +4,6 @@ package dev.balsa.examples.counter.manual;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.examples.counter.manual.ShardExamplesTest.Acquire;
-import dev.balsa.examples.counter.manual.ShardExamplesTest.Command;
 import dev.balsa.examples.counter.manual.ShardExamplesTest.Leases;
 import dev.balsa.examples.counter.manual.ShardExamplesTest.NewLeases;
 import dev.balsa.examples.counter.manual.ShardExamplesTest.Release;
@@ -37,29 +36,34 @@ import org.junit.jupiter.api.Test;
 /** Simulates the in-memory state machines of the README and the manual, with the preset. */
 @Tag("slow")
 class SimulatedPagesTest {
-  record Change(long cents) {}
+  sealed interface Command {}
+
+  record Change(long cents) implements Command {}
+
+  record State(long balance) {}
 
   @SuppressWarnings({"MissingOverride", "AssignmentExpression"}) // as the README prints it
-  static class Account extends TypedStateMachine<Change, Long, Long> {
+  static class Account extends TypedStateMachine<Command, Long, State> {
     long balance;
 
     Account() {
-      super(Codec.of(Change.class), Codec.LONG, Codec.LONG); // commands, results, state
+      super(Codec.of(Command.class), Codec.LONG, Codec.of(State.class)); // results are Longs
     }
 
-    protected Long apply(Change change, long index) { // in the same order on every member
+    protected Long apply(Command command, long index) { // in the same order on every member
+      Change change = (Change) command;
       if (balance + change.cents() < 0) {
         throw RejectedException.of("overdrawn", "the balance is " + balance);
       }
       return balance += change.cents();
     }
 
-    protected Long state() {
-      return balance;
+    protected State state() {
+      return new State(balance);
     } // for snapshots
 
-    protected void restoreState(Long state) {
-      balance = state;
+    protected void restoreState(State state) {
+      balance = state.balance();
     }
   }
 
@@ -77,7 +81,7 @@ class SimulatedPagesTest {
       }
       long cents = chance.between(-6, 6);
       String key = client + "/" + sequence;
-      return Call.once(cents, Codec.of(Change.class), key, new Change(cents), balance -> balance);
+      return Call.once(cents, Codec.of(Command.class), key, new Change(cents), balance -> balance);
     }
 
     @Override
@@ -145,10 +149,11 @@ class SimulatedPagesTest {
   }
 
   /** The machines of the pages on shards, time and versions. */
-  private record LeaseService(boolean isNew) implements ShardedService<Command, Boolean, Leases> {
+  private record LeaseService(boolean isNew)
+      implements ShardedService<ShardExamplesTest.Command, Boolean, Leases> {
     @Override
-    public Codec<Command> commands() {
-      return Command.CODEC;
+    public Codec<ShardExamplesTest.Command> commands() {
+      return ShardExamplesTest.Command.CODEC;
     }
 
     @Override
@@ -157,7 +162,7 @@ class SimulatedPagesTest {
     }
 
     @Override
-    public Command command(Chance chance, long shard) {
+    public ShardExamplesTest.Command command(Chance chance, long shard) {
       String name = "printer " + chance.below(4);
       return isNew && chance.oneIn(4)
           ? new Release(name)
@@ -165,12 +170,12 @@ class SimulatedPagesTest {
     }
 
     @Override
-    public Model<?, Input<Command>, Boolean> model() {
+    public Model<?, Input<ShardExamplesTest.Command>, Boolean> model() {
       return Model.of(Map.<String, Instant>of(), LeaseService::step);
     }
 
     private static Model.Step<Map<String, Instant>, Boolean> step(
-        Map<String, Instant> before, Input<Command> input) {
+        Map<String, Instant> before, Input<ShardExamplesTest.Command> input) {
       Map<String, Instant> ends = new TreeMap<>(before);
       ends.values().removeIf(end -> !end.isAfter(input.now()));
       boolean isDone =

@@ -43,7 +43,7 @@ class TestMachineTest {
 
   @Test
   void aLeaseSurvivesARestartAndEnds() {
-    try (var leases = TestMachine.start(Command.CODEC, Leases::new)) {
+    try (var leases = TestMachine.startWithTwin(Command.CODEC, Leases::new)) {
       Instant end = leases.apply(new Acquire("printer", Duration.ofMinutes(5)));
       assertThat(end).isEqualTo("2030-01-01T00:05:00Z");
 
