@@ -127,7 +127,26 @@ class SimulatedJobQueueTest {
     hosts.setLevel(level);
   }
 
-  /** The example of docs/3-build/simulation.md. */
+  /** The first example of docs/3-build/simulation.md. */
+  @Test
+  void theQueueAgreesWithItsRunWithoutFaults() {
+    SimulationReport report =
+        Simulation.of(JobQueue::new, Jobs.PROTOCOL.commands(), this::anyCommand)
+            .query(queue -> queue.count(Jobs.State.WAITING))
+            .seeds(2)
+            .check();
+
+    assertThat(report.vacuous()).isZero();
+    assertThat(report.toString()).contains("queries, equal replicas, the raise of the version");
+  }
+
+  Jobs.Command anyCommand(Chance chance) {
+    return chance.oneIn(2)
+        ? new Jobs.Submit("job " + chance.below(100))
+        : new Jobs.Take(Duration.ofSeconds(1));
+  }
+
+  /** The model of docs/3-build/simulation.md. */
   @Test
   void noJobIsLostOrSubmittedTwice() {
     SimulationReport report =

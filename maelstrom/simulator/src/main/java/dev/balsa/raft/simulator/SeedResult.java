@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Check;
 import dev.balsa.raft.simulator.coverage.Marks;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
@@ -118,6 +120,9 @@ public record SeedResult(
         }
       }
     }
+    if (world instanceof World<?> service) {
+      marks.addAll(service.conversation().checks());
+    }
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
     }
@@ -159,6 +164,7 @@ public record SeedResult(
     SortedMap<String, Long> all = new TreeMap<>(faults);
     all.putAll(counts);
     SortedSet<String> reached = new TreeSet<>(marks);
+    reached.addAll(List.of(Check.MODEL.made(), Check.STATES.made()));
     counts.forEach((kind, count) -> reached.add(count == 0 ? Marks.NO_EFFECT + kind : kind));
     SHARDED_NAMES.forEach(
         (name, kinds) -> {

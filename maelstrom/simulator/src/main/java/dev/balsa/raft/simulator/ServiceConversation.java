@@ -13,6 +13,7 @@ import dev.balsa.raft.node.NodeListener;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict.Violation;
 import dev.balsa.raft.simulator.client.Rejection;
+import dev.balsa.raft.simulator.coverage.Check;
 import dev.balsa.raft.simulator.service.Conversation;
 import dev.balsa.raft.simulator.service.Instance;
 import dev.balsa.raft.simulator.service.Judgement;
@@ -88,6 +89,11 @@ final class ServiceConversation<M extends StateMachine<R>, R, I, O> implements C
   @Override
   public void checkInvariants(StateMachine<R> machine) {
     service.checkInvariants(own(machine));
+  }
+
+  @Override
+  public List<String> checks() {
+    return List.of(Check.MODEL.made(), Check.STATES.made());
   }
 
   @Override

@@ -2,7 +2,10 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.checker.Budget;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.cluster.SimulatedMember;
 import dev.balsa.raft.simulator.cluster.Wiring;
 import dev.balsa.raft.simulator.cluster.World;
 import dev.balsa.raft.simulator.host.Feature;
@@ -25,6 +28,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
@@ -59,8 +64,10 @@ public final class Simulation<R> {
   private static final Path DIRECTORY = Path.of("target", "simulation");
 
   private final Supplier<? extends StateMachine<R>> machines;
-  private Supplier<? extends Conversation<R>> conversations =
-      () -> new WorkloadConversation<>(Simulation::numbered);
+
+  /** Null until there is a service or a workload. */
+  private Supplier<? extends Conversation<R>> conversations;
+
   private int members = 3;
   private int clients = 4;
   private int digestEvery = 8;
@@ -77,7 +84,25 @@ public final class Simulation<R> {
     this.machines = Objects.requireNonNull(machines, "machines");
   }
 
-  /** A simulation of the service with this state machine; called for an empty one at each start. */
+  /**
+   * A simulation of a typed state machine that needs no model: the reference is the same machine,
+   * run without faults.
+   *
+   * @param machines returns a new machine for each member and each start
+   * @param codec the machine's codec of commands
+   * @param commands draws a client's next command, with all randomness from its argument
+   * @throws IllegalArgumentException if the supplier returns one machine twice, or the machine
+   *     supports the version of none of the commands
+   */
+  public static <C, R, M extends TypedMachine<C, R>> TypedSimulation<C, R, M> of(
+      Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> commands) {
+    return new TypedSimulation<>(machines, codec, commands);
+  }
+
+  /**
+   * A simulation of an untyped state machine, whose commands are the bytes of a {@link #workload}.
+   * The supplier is called for an empty one at each start.
+   */
   public static <R> Simulation<R> of(Supplier<? extends StateMachine<R>> machines) {
     return new Simulation<>(machines);
   }
@@ -192,7 +217,11 @@ public final class Simulation<R> {
    *     undecided}. If only some are, the report counts them
    */
   public SimulationReport check() {
-    SimulationReport report = SimulationFailure.check(firstSeed, seeds, this::run);
+    return check(this::run);
+  }
+
+  SimulationReport check(LongFunction<SeedResult> runs) {
+    SimulationReport report = SimulationFailure.check(firstSeed, seeds, runs);
     // Otherwise a wrong service would pass without one history checked against its model.
     if (report.undecided() == report.seeds()) {
       throw new IllegalStateException(
@@ -214,6 +243,32 @@ public final class Simulation<R> {
 
   /** Runs one seed and tells what happened, also if a promise was broken. */
   public SeedResult run(long seed) {
+    return conversations == null
+        ? run(
+            seed,
+            machines,
+            new WorkloadConversation<>(Simulation::numbered),
+            Simulation::requireUntyped)
+        : run(seed, machines, conversations.get(), world -> {});
+  }
+
+  /** A typed machine cannot decode the default workload's commands. */
+  private static void requireUntyped(World<?> world) {
+    for (SimulatedMember<?> member : world.members()) {
+      if (member.isUp() && member.machine().delegate() instanceof TypedMachine<?, ?> typed) {
+        throw new IllegalArgumentException(
+            "%s is a typed state machine, so the simulator needs its commands; call Simulation.of(machines, codec, chance -> command)"
+                .formatted(typed.getClass().getName()));
+      }
+    }
+  }
+
+  /** Runs one seed with these machines and clients. {@code onBegun} runs before the first event. */
+  SeedResult run(
+      long seed,
+      Supplier<? extends StateMachine<R>> factory,
+      Conversation<R> conversation,
+      Consumer<World<R>> onBegun) {
     Faults faults = hasPreset ? this.faults.withPreset() : this.faults;
     SeededRandom chance = SeededRandom.ofSeed(seed);
     List<Strike> strikes = faults.draw(chance, duration.toNanos());
@@ -223,8 +278,8 @@ public final class Simulation<R> {
     }
     World.Setup<R> setup =
         new World.Setup<>(
-            this.machines,
-            conversations,
+            factory,
+            () -> conversation,
             members,
             clients,
             duration.toNanos(),
@@ -242,6 +297,7 @@ public final class Simulation<R> {
     Machines<R> machines = world.machines();
     try (machines) {
       world.begin();
+      onBegun.accept(world);
       nemesis.begin();
       world.operator().begin();
       nemesis.run(duration.toNanos());

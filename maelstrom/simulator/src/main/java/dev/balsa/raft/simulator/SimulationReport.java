@@ -8,7 +8,6 @@ import dev.balsa.raft.simulator.nemesis.FaultKind;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -182,35 +181,9 @@ public record SimulationReport(
         uncheckedRejections + result.uncheckedRejections());
   }
 
+  /** A few lines on what was tested, and what was not. The accessors have the details. */
   @Override
   public String toString() {
-    return String.format(
-        Locale.ROOT,
-        "%,d seeds, %,d vacuous%s, %.2f virtual hours, %,d events: %,d acknowledged proposals, %,d"
-            + " reads, %,d refused, %,d unknown, %,d leaders, %,d crashes, %,d faults%s%s%s%s",
-        seeds,
-        vacuous,
-        undecided() == 0 ? "" : " (" + undecided() + " undecided: history not fully checked)",
-        virtualNanos / 3.6e12,
-        events,
-        acknowledged,
-        reads,
-        refused,
-        unknown,
-        leaders,
-        crashes,
-        faults.values().stream().mapToLong(Long::longValue).sum(),
-        uncheckedRejections == 0
-            ? ""
-            : "; " + uncheckedRejections + " rejections not checked: use a RejectingModel",
-        pairsThatNeverMet().isEmpty()
-            ? ""
-            : "; "
-                + pairsThatNeverMet().values().stream().mapToInt(List::size).sum()
-                + " pairs of a feature and a fault never met",
-        excused().isEmpty() ? "" : "; excused seeds: " + excused(),
-        faultsWithoutEffect().isEmpty()
-            ? ""
-            : "; never took effect: " + String.join(", ", faultsWithoutEffect()));
+    return ReportText.of(this);
   }
 }

@@ -38,6 +38,8 @@ public enum Property {
   LINEARIZABILITY("Linearizability"),
   /** Each result is what the service's model says. */
   MODEL("Model"),
+  /** Each result and answer is that of the same machine, run without faults. */
+  REFERENCE("Reference"),
   /** The service's own invariants hold in every state. */
   INVARIANT("Invariant"),
   /** Each proposal ends, once, and in the way that it was said to. */

@@ -93,11 +93,11 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
         Settings.draw(chance, setup.features, setup.withoutPreVote, setup.focus),
         setup.features);
     this.setup = setup;
-    this.hasOneKindOfFault = hasOneKindOfFault;
     this.conversation = setup.conversations.get();
+    this.hasOneKindOfFault = hasOneKindOfFault && !conversation.restartsMembers();
     this.promises = new Inspections("promises", INSPECT_PROMISE_NANOS);
     this.commands = new Inspections("commands", INSPECT_COMMAND_NANOS);
-    this.leadership = new LeadershipSettings(chance, hasOneKindOfFault);
+    this.leadership = new LeadershipSettings(chance, this.hasOneKindOfFault);
     this.bootstrap = leadership.withPriorities(membersOf(LongStream.rangeClosed(1, setup.members)));
     this.checkers = new Checkers(options(), verdict(), true);
     this.machines =
@@ -252,13 +252,20 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
   }
 
   /**
-   * Whether the cluster rightly waits for every founder. The preset does until it has its level,
-   * and a machine with migrations until it has its application version.
+   * Whether the cluster rightly waits for every founder. The preset does until it has its level, a
+   * timed machine until the level allows time entries, and a machine with migrations until it has
+   * its application version.
    */
   public boolean needsAllFounders() {
+    int level = configuration().featureLevel();
+    if (conversation.needsAllMembers()
+        || (has(Feature.TIME) && level < MachineControl.FEATURE_LEVEL)) {
+      return true;
+    }
+    // Also of those that are down: after a power cut no member is up.
     List<MachineControl> controls =
         members.stream()
-            .filter(SimulatedMember::isUp)
+            .filter(member -> member.current() != null)
             .flatMap(member -> member.machine().machineControl().stream())
             .toList();
     if (controls.stream().allMatch(control -> control.version() == 1)
@@ -268,7 +275,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
       return true;
     }
     return options().strict()
-        ? checkers.configurations().committed().featureLevel() == 0
+        ? level == 0
         : has(Feature.ALL_FOUNDERS) && checkers.committed().highestCommit() == 0;
   }
 

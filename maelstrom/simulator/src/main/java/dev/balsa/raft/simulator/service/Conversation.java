@@ -2,9 +2,11 @@
 package dev.balsa.raft.simulator.service;
 
 import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.simulator.coverage.Check;
 import dev.balsa.raft.simulator.time.Payloads;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.spi.StateMachine;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
@@ -34,6 +36,29 @@ public interface Conversation<R> {
   /** The user's description of a state; null if there is none. */
   default String describeState(StateMachine<R> machine) {
     return null;
+  }
+
+  /** Only states of the same format are compared. */
+  default String stateFormat(StateMachine<R> machine) {
+    return "";
+  }
+
+  /** A member has stated the result of this entry. A typed machine does so right after each. */
+  default void onResult(ObservedStateMachine<R> member, byte[] entry, R result) {}
+
+  /** Whether no command can succeed until every member has answered a raise of the version. */
+  default boolean needsAllMembers() {
+    return false;
+  }
+
+  /** Whether members are restarted besides the faults, so that no fault's own bounds hold. */
+  default boolean restartsMembers() {
+    return false;
+  }
+
+  /** The marks that say what has been checked of the service, and what has not. */
+  default List<String> checks() {
+    return List.of(Check.MODEL.missed(), Check.STATES.made());
   }
 
   /** A command as reports print it. */

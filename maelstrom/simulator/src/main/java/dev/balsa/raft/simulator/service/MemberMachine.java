@@ -108,8 +108,14 @@ public final class MemberMachine<R> extends MachineObserver<R> {
     }
     shared
         .states
-        .compare(machine(), owner.observed().toString(), "", digest, text)
+        .compare(
+            machine(), owner.observed().toString(), shared.service.stateFormat(state), digest, text)
         .ifPresent(how -> shared.checkers.verdict().violated(Property.STATE_MACHINE_SAFETY, how));
+  }
+
+  @Override
+  protected void onResult(long previousIndex, byte[] command, R result) {
+    shared.service.onResult(machine(), command, result);
   }
 
   @Override

@@ -39,6 +39,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   private long lastApplied;
   private byte[] lastRead;
   private Origin origin;
+  private boolean hasRestored;
 
   /** What to blame if the state differs; empty once a command has been applied to it. */
   private String suspect = "";
@@ -132,6 +133,16 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     return origin;
   }
 
+  /** The member, as reports print it. */
+  public String name() {
+    return observer.owner.observed().toString();
+  }
+
+  /** Whether it has taken commands over from a snapshot or a database. */
+  boolean hasRestored() {
+    return hasRestored;
+  }
+
   String suspect() {
     return suspect;
   }
@@ -148,6 +159,7 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
   final void onReplaced(long lastCommand, String how, String newSuspect) {
     lastApplied = lastCommand;
     lastRead = null;
+    hasRestored |= lastCommand > 0;
     origin = new Origin(how, observer.scheduler.now());
     suspect = newSuspect;
     boolean isUndo = isDirty || isDiscarded;
@@ -282,13 +294,28 @@ public class ObservedStateMachine<R> implements StateMachine<R> {
     // Each restore of the snapshot must arrive at this state.
     compare();
     long index = lastApplied;
-    Snapshot snapshot = delegate.snapshot();
+    Snapshot snapshot;
+    try {
+      snapshot = delegate.snapshot();
+    } catch (RuntimeException e) {
+      observer.onThrown("snapshot", e);
+      throw e;
+    }
     return new Snapshot() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
-        DataOutputStream data = new DataOutputStream(out);
+        WatchedStream file = new WatchedStream(out);
+        DataOutputStream data = new DataOutputStream(file);
         data.writeLong(index);
-        snapshot.writeTo(data);
+        try {
+          snapshot.writeTo(data);
+        } catch (IOException | RuntimeException e) {
+          // The host only logs this and goes on, but its log would grow forever.
+          if (!file.hasFailed()) {
+            observer.onThrown("writing a snapshot", e);
+          }
+          throw e;
+        }
         data.flush();
       }
 

@@ -1,0 +1,294 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator;
+
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.client.Rejection;
+import dev.balsa.raft.simulator.cluster.Rollout;
+import dev.balsa.raft.simulator.cluster.World;
+import dev.balsa.raft.simulator.coverage.Check;
+import dev.balsa.raft.simulator.service.CallLedger;
+import dev.balsa.raft.simulator.service.Conversation;
+import dev.balsa.raft.simulator.service.Instance;
+import dev.balsa.raft.simulator.service.Judgement;
+import dev.balsa.raft.simulator.service.ObservedStateMachine;
+import dev.balsa.raft.simulator.service.Outcome;
+import dev.balsa.raft.simulator.service.ReferenceCheck;
+import dev.balsa.raft.simulator.service.ReferenceCheck.Reading;
+import dev.balsa.raft.simulator.service.StateView;
+import dev.balsa.raft.simulator.service.Values;
+import dev.balsa.raft.simulator.time.Payloads;
+import dev.balsa.raft.simulator.time.SeededRandom;
+import dev.balsa.raft.spi.DurableStateMachine;
+import dev.balsa.raft.spi.StateMachine;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** The clients' calls in one run of a {@link TypedSimulation}, and their checks. */
+@NullMarked
+final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
+    implements Conversation<Applied<R>>, AutoCloseable {
+  private static final int READ_ONE_IN = 3;
+
+  /** How often a client draws in search of a command that the group's version allows. */
+  private static final int MAX_DRAWS = 200;
+
+  /** So many of the other commands are sent all the same, and must be refused. */
+  private static final int TOO_EARLY_ONE_IN = 20;
+
+  private final Codec<C> codec;
+  private final Function<Chance, ? extends C> generator;
+  private final List<TypedSimulation.Query<? super M>> queries;
+  private final Rollout<Applied<R>> rollout;
+  private final Verdict verdict = new Verdict(this::onViolation);
+  private final ReferenceCheck<R, M> reference;
+  private final CallLedger ledger;
+  private @Nullable World<Applied<R>> world;
+  private boolean hasComparedStates;
+
+  ReferenceConversation(
+      Supplier<? extends M> machines,
+      @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines,
+      Codec<C> codec,
+      Function<Chance, ? extends C> generator,
+      List<TypedSimulation.Query<? super M>> queries,
+      Rollout<Applied<R>> rollout) {
+    this.codec = codec;
+    this.generator = generator;
+    this.queries = queries;
+    this.rollout = rollout;
+    this.reference = new ReferenceCheck<>(machines, olderMachines, verdict);
+    this.ledger = new CallLedger(verdict);
+  }
+
+  /** Call it before the first event. */
+  void begin(World<Applied<R>> started) {
+    world = started;
+    rollout.begin(started);
+  }
+
+  private void onViolation(Property property, String detail) {
+    Objects.requireNonNull(world).violated(property, detail);
+  }
+
+  @Override
+  public Question<Applied<R>> next(SeededRandom chance, long client, long sequence) {
+    if (chance.oneIn(READ_ONE_IN)) {
+      return new Read(queries.isEmpty() ? -1 : chance.below(queries.size()));
+    }
+    for (int draws = 1; ; draws++) {
+      C command = generator.apply(new Chance(chance));
+      if (codec.requiredVersion(command) <= rollout.version()
+          || chance.oneIn(TOO_EARLY_ONE_IN)
+          || draws == MAX_DRAWS) {
+        return new Write(command);
+      }
+    }
+  }
+
+  @Override
+  public boolean needsAllMembers() {
+    return rollout.blocksCommands();
+  }
+
+  @Override
+  public boolean restartsMembers() {
+    return rollout.hasOlderCode();
+  }
+
+  @Override
+  public void onResult(ObservedStateMachine<Applied<R>> member, byte[] entry, Applied<R> result) {
+    try {
+      Outcome outcome = Outcome.of(member.delegate(), result);
+      boolean isOlder = rollout.isOlder(member.delegate());
+      reference.onApplied(member, isOlder, entry, outcome);
+      ledger.onApplied(entry, outcome, !isOlder && reference.isAtNewestVersion());
+    } catch (RuntimeException e) {
+      // Thrown on, it would look like a failure of the member, which has applied the entry.
+      verdict.violated(
+          Property.REFERENCE,
+          "%s has applied %s, but without faults it fails: %s"
+              .formatted(member.name(), member.lastCommand(), Verdict.describe(e)));
+    }
+  }
+
+  @Override
+  public @Nullable String describeState(StateMachine<Applied<R>> machine) {
+    String text = StateView.describe(machine);
+    if (text == null && machine instanceof DurableStateMachine) {
+      return ""; // it has no snapshot to fall back on; the report says that states were not
+      // compared
+    }
+    hasComparedStates = true;
+    return text;
+  }
+
+  @Override
+  public String stateFormat(StateMachine<Applied<R>> machine) {
+    return rollout.isOlder(machine) ? "older" : "";
+  }
+
+  @Override
+  public Judgement judge(SortedMap<Long, byte[]> commands) {
+    ledger.check();
+    if (reference.hasReadings()) {
+      try {
+        reference.checkReadings();
+      } catch (RuntimeException e) {
+        verdict.violated(Property.REFERENCE, "a replay of the log fails: " + Verdict.describe(e));
+      }
+    }
+    return Judgement.NONE;
+  }
+
+  @Override
+  public List<String> checks() {
+    List<String> marks = new ArrayList<>();
+    marks.add(Check.REFERENCE.made());
+    marks.add(Check.MODEL.missed());
+    marks.add(Check.QUERIES.madeIf(reference.hasReadings()));
+    marks.add(Check.STATES.madeIf(hasComparedStates));
+    if (reference.hasTwin()) {
+      marks.add(Check.TWIN.made());
+    }
+    if (rollout.hasOlderCode() || rollout.hasVersions()) {
+      marks.add(Check.UPGRADE.madeIf(rollout.hasOlderCode() && rollout.isComplete()));
+    }
+    if (rollout.hasVersions()) {
+      marks.add(Check.RAISE.madeIf(rollout.isComplete()));
+    }
+    return marks;
+  }
+
+  @Override
+  public void close() {
+    reference.close();
+  }
+
+  /** A command with an idempotency key. */
+  private final class Write implements Question<Applied<R>> {
+    private final C command;
+    private CallLedger.@Nullable Command call;
+
+    Write(C command) {
+      this.command = command;
+    }
+
+    @Override
+    public byte @Nullable [] command() {
+      return null;
+    }
+
+    @Override
+    public boolean isRequest() {
+      return true;
+    }
+
+    @Override
+    public boolean isRetried() {
+      return true;
+    }
+
+    @Override
+    public String describe() {
+      return Payloads.describe(Values.text(command));
+    }
+
+    @Override
+    public void called(long nanos) {
+      call = call == null ? ledger.begin(describe()) : call;
+    }
+
+    @Override
+    public CompletableFuture<Object> request(Instance<Applied<R>> instance) {
+      return TypedClient.of(codec, instance.node())
+          .withRetryTime(Duration.ZERO)
+          .proposeOnce(Objects.requireNonNull(call).key(), command)
+          .thenApply(applied -> applied);
+    }
+
+    @Override
+    public void ended(long nanos, @Nullable Answer answer, boolean mayHaveEffect) {
+      if (call == null) {
+        return;
+      }
+      if (answer != null) {
+        call.onAcknowledged(
+            () ->
+                answer.output() instanceof Rejection rejection
+                    ? rejection.toString()
+                    : Values.text(((Applied<?>) answer.output()).value()));
+      } else if (!mayHaveEffect) {
+        call.onRefused();
+      }
+    }
+  }
+
+  /** A linearizable read, with the query at this position, or with none if it is negative. */
+  private final class Read implements Question<Applied<R>> {
+    private final int position;
+    private long seenAtCall;
+
+    Read(int position) {
+      this.position = position;
+    }
+
+    @Override
+    public byte @Nullable [] command() {
+      return null;
+    }
+
+    @Override
+    public String describe() {
+      return position < 0 ? "read" : "query " + (position + 1);
+    }
+
+    @Override
+    public void called(long nanos) {
+      seenAtCall = ledger.seenIndex();
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // all machines but the older code's come from the supplier of M
+    public @Nullable Object query(StateMachine<Applied<R>> machine) {
+      return position < 0 || rollout.isOlder(machine)
+          ? null
+          : Reading.take(describe(), this::ask, (M) machine);
+    }
+
+    private String ask(M machine) {
+      try {
+        return Values.text(queries.get(position).ask(machine));
+      } catch (RejectedException e) {
+        return new Rejection(e.code()).toString();
+      } catch (Exception e) {
+        // Wrapped, so that a RaftException does not pass for a refusal of the read.
+        throw new IllegalStateException("the query threw " + e, e);
+      }
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // it comes from query
+    public void ended(long nanos, @Nullable Answer answer, boolean mayHaveEffect) {
+      if (answer != null) {
+        ledger.onRead(describe(), seenAtCall, answer.index());
+        if (answer.output() != null) {
+          reference.onAnswered(answer.index(), (Reading<M>) answer.output());
+        }
+      }
+    }
+  }
+}

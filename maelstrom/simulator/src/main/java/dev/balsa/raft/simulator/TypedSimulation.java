@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator;
+
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.simulator.cluster.Rollout;
+import dev.balsa.raft.simulator.service.Reference;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Simulates one group of a typed state machine with the preset, and needs no model.
+ *
+ * <pre>{@code
+ * Simulation.of(Desk::new, Desk.COMMANDS, chance -> new Join("c" + chance.below(50)))
+ *     .query(Desk::waiting)
+ *     .check();
+ * }</pre>
+ *
+ * <p>The reference is the same machine, given the committed commands and times without any fault.
+ * Every result, rejection and query must agree with it and respect real-time order, and each
+ * acknowledged command must be applied once. So it finds what replication can break, such as a
+ * local clock or a field that a restore forgets. It cannot find a wrong business rule; for that,
+ * write a {@link Service} with a model.
+ *
+ * <p>Replicas are also compared by {@code state()}, or by the {@code describeState()} of a machine
+ * with a database. One on the heap is also restored from a snapshot at every command. A {@code
+ * Versioned} machine is raised to its version during each run.
+ *
+ * <p><b>Threads.</b> For one thread; runs in the calling one.
+ *
+ * @param <C> the type of the commands
+ * @param <R> the type of their results
+ * @param <M> the state machine
+ */
+@NullMarked
+public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
+  /**
+   * A linearizable read.
+   *
+   * @param <M> the state machine
+   */
+  @FunctionalInterface
+  public interface Query<M> {
+    /**
+     * The answer from this state, which must not change it. A {@code RejectedException} is an
+     * answer too, and any other exception fails the seed.
+     */
+    @Nullable Object ask(M machine) throws Exception;
+  }
+
+  private static final int SAMPLED_COMMANDS = 100;
+
+  private final Supplier<M> machines;
+  private final Codec<C> codec;
+  private final Function<Chance, ? extends C> generator;
+  private final Simulation<Applied<R>> settings;
+  private final Rollout.Code<Applied<R>> current;
+  private final List<Query<? super M>> queries = new ArrayList<>();
+
+  /** The lowest application version that a command of the generator needs. */
+  private final int lowestVersion;
+
+  private @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines;
+  private Rollout.@Nullable Code<Applied<R>> older;
+
+  TypedSimulation(Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> generator) {
+    this.machines = Objects.requireNonNull(machines, "machines");
+    this.codec = Objects.requireNonNull(codec, "codec");
+    this.generator = Objects.requireNonNull(generator, "commands");
+    this.settings =
+        Simulation.<Applied<R>>of(machines)
+            .preset()
+            .seeds(20)
+            .duration(Duration.ofSeconds(30))
+            .clients(8);
+    this.current = new Rollout.Code<>(machines, versionOf(machines));
+    this.lowestVersion = sampleLowestVersion();
+    requireCommandsFor(current.version(), "machine");
+  }
+
+  private static int versionOf(Supplier<? extends TypedMachine<?, ?>> machines) {
+    TypedMachine<?, ?> one = Objects.requireNonNull(machines.get(), "the supplier returned null");
+    TypedMachine<?, ?> other = machines.get();
+    if (one == other) {
+      throw new IllegalArgumentException(
+          "the supplier returned the same %s twice; each member and each start needs a new machine"
+              .formatted(one.getClass().getName()));
+    }
+    int version = one.machineControl().orElseThrow().supportedVersion();
+    Reference.close(one);
+    Reference.close(other);
+    return version;
+  }
+
+  private static boolean isOnHeap(Supplier<? extends TypedMachine<?, ?>> machines) {
+    TypedMachine<?, ?> machine = machines.get();
+    Reference.close(machine);
+    return machine instanceof TypedStateMachine;
+  }
+
+  private int sampleLowestVersion() {
+    Chance chance = Chance.ofSeed(0);
+    int lowest = Integer.MAX_VALUE;
+    for (int i = 0; i < SAMPLED_COMMANDS && lowest > 1; i++) {
+      C command = Objects.requireNonNull(generator.apply(chance), "the generator returned null");
+      lowest = Math.min(lowest, codec.requiredVersion(command));
+    }
+    return lowest;
+  }
+
+  private void requireCommandsFor(int version, String code) {
+    if (lowestVersion > version) {
+      throw new IllegalArgumentException(
+          "the generator's commands need application version %s, but the %s supports only %s; also generate commands that it knows"
+              .formatted(lowestVersion, code, version));
+    }
+  }
+
+  /**
+   * Adds a query; by default there is none. A third of the clients' calls are reads, each with one
+   * of the queries. Records, arrays and collections in an answer are compared by their contents,
+   * sets and maps in any order, and other objects by {@code toString}, or else by their fields.
+   */
+  public TypedSimulation<C, R, M> query(Query<? super M> query) {
+    queries.add(Objects.requireNonNull(query, "query"));
+    return this;
+  }
+
+  /**
+   * Starts all members on the previous release of the machine. Each run then upgrades them, rolls
+   * them back, upgrades them again and raises the version, which runs the migrations. The old
+   * code's results must equal the new code's, as their codecs store them. Queries run on the new
+   * code only, also before the raise. By default there is no upgrade.
+   *
+   * @throws IllegalArgumentException if the old machine supports a higher version than the new one,
+   *     or none of the generator's commands, or only one of them has a database
+   */
+  @SuppressWarnings("unchecked") // the old results are only encoded and printed
+  public TypedSimulation<C, R, M> upgradeFrom(Supplier<? extends TypedMachine<?, ?>> oldMachines) {
+    int version = versionOf(oldMachines);
+    if (version > current.version()) {
+      throw new IllegalArgumentException(
+          "the old machine supports version %s, but the new one only %s; pass the newer code to Simulation.of"
+              .formatted(version, current.version()));
+    }
+    if (isOnHeap(oldMachines) != isOnHeap(machines)) {
+      throw new IllegalArgumentException(
+          "only one of the two machines has a database, so the upgrade cannot be rolled back; simulate each by itself");
+    }
+    requireCommandsFor(version, "old machine");
+    olderMachines = oldMachines;
+    older = new Rollout.Code<>(() -> (TypedMachine<?, R>) oldMachines.get(), version);
+    return this;
+  }
+
+  /** How many members there are at the start; 1 to 9, by default 3. */
+  public TypedSimulation<C, R, M> members(int count) {
+    settings.members(count);
+    return this;
+  }
+
+  /** How many clients call, one operation at a time each; at least 1, by default 8. */
+  public TypedSimulation<C, R, M> clients(int count) {
+    settings.clients(count);
+    return this;
+  }
+
+  /**
+   * What goes wrong; by default {@link Faults#swarm}.
+   *
+   * @throws IllegalArgumentException for the faults of an {@code operator} profile
+   */
+  public TypedSimulation<C, R, M> faults(Faults faults) {
+    if (faults.playsOperator()) {
+      throw new IllegalArgumentException(
+          "the operator profiles do not run your machine; use the default faults, or mixed");
+    }
+    settings.faults(faults);
+    return this;
+  }
+
+  /** How many seeds {@link #check} runs; at least 1, by default 20. */
+  public TypedSimulation<C, R, M> seeds(int count) {
+    settings.seeds(count);
+    return this;
+  }
+
+  /** The first of these seeds, by default 1. */
+  public TypedSimulation<C, R, M> firstSeed(long seed) {
+    settings.firstSeed(seed);
+    return this;
+  }
+
+  /** For how much simulated time each run injects faults; up to 24 hours, by default 30 s. */
+  public TypedSimulation<C, R, M> duration(Duration time) {
+    settings.duration(time);
+    return this;
+  }
+
+  /** Receives each event as a line, which slows the run down; off by default. */
+  public TypedSimulation<C, R, M> trace(Consumer<String> lines) {
+    settings.trace(lines);
+    return this;
+  }
+
+  /**
+   * Runs all seeds, or the one in the system property {@value Simulation#SEED_PROPERTY}.
+   *
+   * @return a report whose text says what was tested, and what was not
+   * @throws SimulationFailure at the first seed that violates a property
+   */
+  public SimulationReport check() {
+    return settings.check(this::run);
+  }
+
+  /** Runs one seed, and returns its result also if it violates a property. */
+  public SeedResult run(long seed) {
+    Rollout<Applied<R>> rollout = new Rollout<>(older, current, lowestVersion);
+    try (var conversation =
+        new ReferenceConversation<>(machines, olderMachines, codec, generator, queries, rollout)) {
+      return settings.run(seed, rollout::newMachine, conversation, conversation::begin);
+    }
+  }
+}

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.service;
+
+import dev.balsa.raft.service.Timed;
+import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.check.Property;
+import dev.balsa.raft.simulator.check.Verdict;
+import dev.balsa.raft.simulator.time.Payloads;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares what the members return and answer in one run with a {@link Reference}. A machine on the
+ * heap also gets a {@link Twin}.
+ */
+@NullMarked
+public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements AutoCloseable {
+  static final String NOT_DETERMINISTIC =
+      "apply must depend on the state and the command alone: look for a local clock, random numbers, static fields and the order of a hash table";
+
+  /** A query's answer on a member that saw this time. */
+  public record Reading<M>(
+      String name, Function<M, String> query, long epochMillis, String answer) {
+    /** Runs the query. Call it in a client's read. */
+    public static <M> Reading<M> take(String name, Function<M, String> query, M machine) {
+      long time = machine instanceof Timed timed ? timed.now().toEpochMilli() : 0;
+      return new Reading<>(name, query, time, query.apply(machine));
+    }
+
+    @Override
+    public String toString() {
+      return answer;
+    }
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Step(byte[] entry, Outcome outcome) {}
+
+  private final Supplier<? extends M> machines;
+  private final @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines;
+  private final Verdict verdict;
+  private final Reference<R, M> reference;
+  private final NavigableMap<Long, Step> log = new TreeMap<>();
+
+  /** By the index of the state that has answered. */
+  private final Map<Long, List<Reading<M>>> readings = new HashMap<>();
+
+  private @Nullable Twin twin;
+  private boolean isTwinOlder;
+
+  /**
+   * The reference comes from {@code machines}, and violations go to the verdict.
+   *
+   * @param olderMachines the code that the members start on, if it is not that of {@code machines}
+   */
+  public ReferenceCheck(
+      Supplier<? extends M> machines,
+      @Nullable Supplier<? extends TypedMachine<?, ?>> olderMachines,
+      Verdict verdict) {
+    this.olderMachines = olderMachines;
+    this.machines = machines;
+    this.verdict = verdict;
+    this.reference = new Reference<>(machines.get());
+  }
+
+  public boolean hasTwin() {
+    return twin != null;
+  }
+
+  /** Whether the reference uses the highest application version that it supports. */
+  public boolean isAtNewestVersion() {
+    var control = reference.machine().machineControl().orElseThrow();
+    return control.version() == control.supportedVersion();
+  }
+
+  /** A member has just applied this entry. The first one to do so advances the reference. */
+  public void onApplied(
+      ObservedStateMachine<?> member, boolean isOlder, byte[] entry, Outcome got) {
+    long index = member.lastApplied();
+    boolean isFirst = !log.containsKey(index);
+    if (isFirst) {
+      log.put(index, new Step(entry, reference.apply(index, entry)));
+    }
+    Outcome expected = Objects.requireNonNull(log.get(index)).outcome();
+    if (!got.agreesWith(expected)) {
+      verdict.violated(
+          Property.REFERENCE,
+          "%s at index %s\n  gave %s on %s, which %s\n  and %s on %s without faults\n  %s"
+              .formatted(
+                  Payloads.describeEntry(reference.machine(), entry),
+                  index,
+                  Payloads.describe(got.text()),
+                  member.name() + (isOlder ? " with the old code" : ""),
+                  member.origin(),
+                  Payloads.describe(expected.text()),
+                  isOlder ? "the new code" : "the same machine",
+                  advice(member, isOlder)));
+    } else if (isFirst && Twin.supports(reference.machine())) {
+      applyToTwin(index, entry, isOlder);
+    }
+  }
+
+  /** The twin changes to the new code once a member with that code is the first at an entry. */
+  private void applyToTwin(long index, byte[] entry, boolean isOlder) {
+    try {
+      if (twin == null) {
+        twin = new Twin(isOlder ? Objects.requireNonNull(olderMachines) : machines);
+        isTwinOlder = isOlder;
+      } else if (isTwinOlder && !isOlder) {
+        twin.upgrade(machines);
+        isTwinOlder = false;
+      }
+      twin.apply(index, entry);
+    } catch (AssertionError e) {
+      verdict.violated(
+          Property.REFERENCE,
+          e.getMessage() + (e.getCause() == null ? "" : "\n  " + Verdict.describe(e.getCause())));
+    }
+  }
+
+  private static String advice(ObservedStateMachine<?> member, boolean isOlder) {
+    if (isOlder) {
+      return "until the version is raised, the new code must behave as the old; ask version() first";
+    }
+    return member.hasRestored()
+        ? "either a restart or restore loses a part of the state, or it is not deterministic.\n  "
+            + NOT_DETERMINISTIC
+        : NOT_DETERMINISTIC;
+  }
+
+  /** A client has got this answer from the state at an index. It is checked after the run. */
+  public void onAnswered(long index, Reading<M> reading) {
+    readings.computeIfAbsent(index, any -> new ArrayList<>()).add(reading);
+  }
+
+  public boolean hasReadings() {
+    return !readings.isEmpty();
+  }
+
+  /**
+   * Replays the log in another reference, and repeats each query at its index and time. The first
+   * reference cannot do that: it may be past the index when the query runs.
+   */
+  public void checkReadings() {
+    try (Reference<R, M> replay = new Reference<>(machines.get())) {
+      checkReadings(replay.machine(), 0);
+      log.forEach(
+          (index, step) -> {
+            replay.apply(index, step.entry());
+            checkReadings(replay.machine(), index);
+          });
+    }
+  }
+
+  private void checkReadings(M machine, long index) {
+    for (Reading<M> reading : readings.getOrDefault(index, List.of())) {
+      machine
+          .machineControl()
+          .orElseThrow()
+          .runReads(
+              reading.epochMillis(), () -> check(reading, index, reading.query().apply(machine)));
+    }
+  }
+
+  private void check(Reading<M> reading, long index, String expected) {
+    if (!expected.equals(reading.answer())) {
+      int from = Math.max(0, mismatch(expected, reading.answer()) - Payloads.MAX_CHARACTERS / 2);
+      String cut = from == 0 ? "" : "...";
+      verdict.violated(
+          Property.REFERENCE,
+          ("%s after index %s\n  gave %s on a member\n  and %s on the same machine without faults\n"
+                  + "  a query must depend on the replicated state alone: look for a field that a"
+                  + " restart or restore loses, and for a local clock")
+              .formatted(
+                  reading.name(),
+                  index,
+                  cut + Payloads.describe(reading.answer().substring(from)),
+                  cut + Payloads.describe(expected.substring(from))));
+    }
+  }
+
+  private static int mismatch(String one, String other) {
+    return Arrays.mismatch(one.toCharArray(), other.toCharArray());
+  }
+
+  @Override
+  public void close() {
+    reference.close();
+  }
+}
