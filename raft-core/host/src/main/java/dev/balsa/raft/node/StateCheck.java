@@ -30,7 +30,10 @@ public record StateCheck(long index, List<Replica> replicas) {
   public enum Verdict {
     /** All replicas are equal. */
     EQUAL,
-    /** No difference was found, but some replicas were not compared. This is no alarm. */
+    /**
+     * No binding difference was found, but some replicas were not compared, or only their {@code
+     * state()} differs. {@link Replica#detail} says which.
+     */
     INCOMPLETE,
     /** The {@linkplain #oddMembers odd members} differ from a majority. */
     DIVERGED,
@@ -46,7 +49,10 @@ public record StateCheck(long index, List<Replica> replicas) {
     ODD,
     /** Differs from another replica, and there is no such majority. */
     UNDECIDED,
-    /** It was down or behind, skipped the index, or has a schema that no other has. */
+    /**
+     * It was down or behind, skipped the index, or has a schema that no other has. Or only its
+     * {@code state()} differs, which is not binding unless the machine is {@code Checked}.
+     */
     NOT_COMPARED,
     /** It could not read its state, for example because its database is corrupt. */
     FAILED
@@ -57,8 +63,7 @@ public record StateCheck(long index, List<Replica> replicas) {
    *
    * @param member its id
    * @param outcome how it compared
-   * @param stateHash in hexadecimal; empty without a result, or if the machine is not {@code
-   *     Checked}
+   * @param stateHash in hexadecimal; empty without a result, or if only the sessions were compared
    * @param sessionsHash in hexadecimal; empty without a result
    * @param bytes how many bytes of state it hashed
    * @param detail what differs, or why it was not compared; one line for people, and may be empty

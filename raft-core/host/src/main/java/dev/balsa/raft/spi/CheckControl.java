@@ -28,6 +28,15 @@ public interface CheckControl {
   /** The stored findings. */
   Findings findings();
 
+  /**
+   * An unchanging view of a state that has no canonical form, in the bytes of its derived codec;
+   * null if there is none. Equal states usually write equal bytes, so a difference is only a
+   * warning. Call it only within {@link Observer#onCheck}.
+   */
+  default StateMachine.@Nullable Snapshot derivedState() {
+    return null;
+  }
+
   /** Sets the observer, before the group runs. Without one, a check entry does nothing. */
   void observe(Observer observer);
 

@@ -104,6 +104,11 @@ final class Checks implements CheckControl {
     }
   }
 
+  @Override
+  public @Nullable Snapshot derivedState() {
+    return machine instanceof TypedStateMachine<?, ?, ?> onHeap ? onHeap.derivedState() : null;
+  }
+
   private Snapshot reporting(Snapshot state) {
     return new Snapshot() {
       @Override

@@ -74,6 +74,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
 
   @Override
   public final void apply(Batch<Applied<R>> batch) {
+    beginBatch();
     long index = 0;
     isChanging = true;
     hasUnfinishedBatch = true;
@@ -161,6 +162,8 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
   final byte[] encodeResult(Object result) {
     return storedResults.encode((R) result);
   }
+
+  void beginBatch() {}
 
   abstract void endBatch(long lastIndex) throws Exception;
 

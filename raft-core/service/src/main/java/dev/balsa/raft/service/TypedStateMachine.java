@@ -35,6 +35,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   private static final int VERSION = 1;
 
   private final Codec<S> states;
+  private final InitialState<S> initial;
 
   /** Used by the threads that write snapshots. */
   private final Set<String> reportedComponents = ConcurrentHashMap.newKeySet();
@@ -43,6 +44,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   protected TypedStateMachine(Codec<C> commands, Codec<R> results, Codec<S> states) {
     super(commands, results, DerivedCodecs.shapeOf(states));
     this.states = Objects.requireNonNull(states, "states");
+    this.initial = new InitialState<>(states);
   }
 
   /**
@@ -55,8 +57,17 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   /**
    * Replaces the whole state, at a start or when this member lags too far behind. With a derived
    * codec, the machine may keep and change the collections in {@code state}, at any depth.
+   *
+   * <p>Before a running member reads a snapshot of at least 1/32 of its heap with such a codec, it
+   * calls this with the state that the new machine had, which frees the old state. No command or
+   * read runs between the two calls.
    */
   protected abstract void restoreState(S state);
+
+  @Override
+  final void beginBatch() {
+    initial.beforeChange(this::derivedState);
+  }
 
   @Override
   final void endBatch(long lastIndex) {
@@ -119,10 +130,17 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   @Override
   public final void restore(InputStream stream) throws IOException {
+    // A state check's view would keep the old state on the heap.
+    checks.releaseView();
     DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
     SessionRows rows = readSessions(in);
+    boolean isNew = !initial.hasChanged();
+    initial.beforeChange(this::derivedState);
     control.load(rows);
     control.settings.onState();
+    if (!isNew) {
+      initial.maybeRestore(in.available(), this::restoreState);
+    }
     S state = SnapshotMode.read(() -> states.read(in));
     Encoding.requireEnd(in);
     restoreState(state);

@@ -355,7 +355,7 @@ class StateCheckTest {
 
   @Test
   void aMachineWithoutAViewIsComparedByItsSessions() {
-    group = new Group(null, id -> new Total.InMemory());
+    group = new Group(null, id -> new Total.InMemory(), 4);
     assertThat(check(1).toString()).startsWith("EQUAL").contains("sessions only");
     ((Total.InMemory) group.machines.get(3L)).restoreState(9L);
     add(5);

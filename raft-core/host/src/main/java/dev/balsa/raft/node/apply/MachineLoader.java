@@ -58,7 +58,7 @@ final class MachineLoader {
       DurableMachine database = durable;
       Marker marker = database == null ? null : Marker.read(source);
       if (database == null) {
-        SnapshotInput.restore(machine, source);
+        restoreOnHeap(source);
       } else if (marker != null) {
         // The source of a recovery has the state already. A fetched marker has the snapshot's
         // index.
@@ -70,6 +70,29 @@ final class MachineLoader {
         SnapshotInput.read(source, in -> database.replacer().importSnapshot(in, snapshot.index()));
       }
     }
+  }
+
+  private void restoreOnHeap(SnapshotStore.Source source) throws IOException {
+    // The error below may hit another thread first, which could not name the cause.
+    if (source.size() > Runtime.getRuntime().maxMemory() / 2) {
+      LOG.warn("group {}: {}", group, heapRule(source.size()));
+    }
+    try {
+      SnapshotInput.restore(machine, source);
+    } catch (OutOfMemoryError e) {
+      OutOfMemoryError explained =
+          new OutOfMemoryError(e.getMessage() + "; " + heapRule(source.size()));
+      explained.initCause(e);
+      throw explained;
+    }
+  }
+
+  private static String heapRule(long snapshotBytes) {
+    return ("the snapshot has %s MiB, and the heap's limit is %s MiB. Let the heap hold the state twice,"
+            + " because a running member may keep its old state while it reads a snapshot: raise -Xmx."
+            + " If a running member has run out of memory, a restart may be enough for now"
+            + " (see docs/5-reference/state-machines.md#heap-size)")
+        .formatted(snapshotBytes >> 20, Runtime.getRuntime().maxMemory() >> 20);
   }
 
   /** The marker that is stored for this snapshot; null if it holds a state. */

@@ -12,11 +12,17 @@ import org.jspecify.annotations.Nullable;
  *
  * @param progress changes while the replica gets on; with {@code DONE}, the bytes that it hashed
  * @param text with {@code DONE}, the state's hash; with {@code FAILED}, the reason
+ * @param derivedHash the hash of a derived {@code state()}, which is not binding; empty unless the
+ *     stage is {@code DONE} and {@code text} is empty
  */
 @NullMarked
-record Answer(Stage stage, long progress, long format, long sessions, String text) {
+record Answer(
+    Stage stage, long progress, long format, long sessions, String text, String derivedHash) {
   private static final int FIXED_BYTES = 1 + 3 * Long.BYTES;
   private static final int MAX_TEXT_LENGTH = 300;
+
+  /** Added to the stage, from feature level 5: the text on the wire is the derived hash. */
+  private static final int DERIVED = 64;
 
   /** The ordinals are part of the peer protocol. */
   enum Stage {
@@ -38,10 +44,18 @@ record Answer(Stage stage, long progress, long format, long sessions, String tex
   }
 
   Answer {
-    // It comes from a user's exception or from a peer, and goes into logs and terminals.
-    text =
-        text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH))
-            .replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
+    text = printable(text);
+    derivedHash = printable(derivedHash);
+  }
+
+  Answer(Stage stage, long progress, long format, long sessions, String text) {
+    this(stage, progress, format, sessions, text, "");
+  }
+
+  /** Text comes from a user's exception or from a peer, and goes into logs and terminals. */
+  private static String printable(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_TEXT_LENGTH))
+        .replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
   }
 
   static Answer of(Stage stage, long progress) {
@@ -50,6 +64,16 @@ record Answer(Stage stage, long progress, long format, long sessions, String tex
 
   static Answer failed(String reason) {
     return new Answer(Stage.FAILED, 0, 0, 0, reason);
+  }
+
+  /** This {@code DONE} answer, with its state's hash as the derived one. */
+  Answer asDerived() {
+    return new Answer(stage, progress, format, sessions, "", text);
+  }
+
+  /** With {@code DONE}, the hash of the state, binding or not; empty if there is none. */
+  String stateHash() {
+    return text + derivedHash;
   }
 
   String sessionsHash() {
@@ -62,9 +86,10 @@ record Answer(Stage stage, long progress, long format, long sessions, String tex
 
   @SuppressWarnings("EnumOrdinal")
   byte[] encode() {
-    byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+    boolean isDerived = !derivedHash.isEmpty();
+    byte[] utf8 = (isDerived ? derivedHash : text).getBytes(StandardCharsets.UTF_8);
     return ByteBuffer.allocate(FIXED_BYTES + utf8.length)
-        .put((byte) stage.ordinal())
+        .put((byte) (stage.ordinal() + (isDerived ? DERIVED : 0)))
         .putLong(progress)
         .putLong(format)
         .putLong(sessions)
@@ -73,19 +98,25 @@ record Answer(Stage stage, long progress, long format, long sessions, String tex
   }
 
   /** Null if the bytes are malformed. */
+  @SuppressWarnings("EnumOrdinal")
   static @Nullable Answer decode(byte[] bytes) {
-    Stage[] stages = Stage.values();
-    if (bytes.length < FIXED_BYTES
-        || bytes.length > FIXED_BYTES + 3 * MAX_TEXT_LENGTH
-        || Byte.toUnsignedInt(bytes[0]) >= stages.length) {
+    if (bytes.length < FIXED_BYTES || bytes.length > FIXED_BYTES + 3 * MAX_TEXT_LENGTH) {
       return null;
     }
     ByteBuffer in = ByteBuffer.wrap(bytes);
-    return new Answer(
-        stages[in.get()],
-        in.getLong(),
-        in.getLong(),
-        in.getLong(),
-        StandardCharsets.UTF_8.decode(in).toString());
+    int code = Byte.toUnsignedInt(in.get());
+    boolean isDerived = code == Stage.DONE.ordinal() + DERIVED;
+    Stage[] stages = Stage.values();
+    if (code >= stages.length && !isDerived) {
+      return null;
+    }
+    Answer answer =
+        new Answer(
+            isDerived ? Stage.DONE : stages[code],
+            in.getLong(),
+            in.getLong(),
+            in.getLong(),
+            StandardCharsets.UTF_8.decode(in).toString());
+    return isDerived ? answer.asDerived() : answer;
   }
 }

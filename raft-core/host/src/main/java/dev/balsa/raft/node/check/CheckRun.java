@@ -52,6 +52,10 @@ final class CheckRun {
   private long id;
   private long index;
   private @Nullable Gathering gathering;
+
+  /** The result without the comparison of a derived {@code state()}. */
+  private @Nullable StateCheck binding;
+
   private @Nullable StateCheck result;
 
   /** The index of the entry that was proposed last. */
@@ -109,6 +113,11 @@ final class CheckRun {
     return null;
   }
 
+  /** Whether the result has a difference that only a derived {@code state()} has shown. */
+  boolean hasDerivedDifference() {
+    return !Objects.equals(result, binding);
+  }
+
   private void enter(Step next, long now) {
     step = next;
     stepBegan = now;
@@ -148,14 +157,15 @@ final class CheckRun {
     if (hasCollided && retries++ < MAX_RETRIES) {
       enter(Step.START, now);
     } else {
-      result = Comparison.of(index, status.membership(), answers);
+      binding = Comparison.of(index, status.membership(), answers);
+      result = DerivedComparison.refine(binding, answers);
       retries = 0;
       record();
     }
   }
 
   private void record() {
-    StateCheck found = Objects.requireNonNull(result);
+    StateCheck found = Objects.requireNonNull(binding);
     propose(
         Step.RECORD,
         control.findingsEntry(Comparison.update(control.findings(), found, beganMillis)));

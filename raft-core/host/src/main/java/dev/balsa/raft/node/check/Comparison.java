@@ -80,12 +80,12 @@ final class Comparison {
       return hashed(id, Outcome.NOT_COMPARED, own, why);
     }
     String note = "sessions only, because the state machine does not implement Checked";
-    return hashed(id, Outcome.EQUAL, own, own.text().isEmpty() ? note : "");
+    return hashed(id, Outcome.EQUAL, own, own.stateHash().isEmpty() ? note : "");
   }
 
   private static Replica hashed(long id, Outcome outcome, Answer answer, String detail) {
     return new Replica(
-        id, outcome, answer.text(), answer.sessionsHash(), answer.progress(), detail);
+        id, outcome, answer.stateHash(), answer.sessionsHash(), answer.progress(), detail);
   }
 
   /**

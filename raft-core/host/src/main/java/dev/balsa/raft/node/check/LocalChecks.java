@@ -5,6 +5,7 @@ import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.spi.CheckControl;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -24,15 +25,26 @@ final class LocalChecks implements CheckControl.Observer {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
   private static final int MAX_REMEMBERED = 16;
 
+  /** A member of an earlier release cannot read an answer with a derived hash. */
+  private static final int DERIVED_FEATURE_LEVEL = 5;
+
   private final HostContext context;
+  private final CheckControl control;
+  private volatile boolean hashesDerivedState;
 
   // Guarded by this. By check id; the one that was asked about last is last.
   private final Map<Long, Answer> checks = new LinkedHashMap<>(2, 0.75f, true);
   private @Nullable Hashing hashing;
   private boolean isStopped;
 
-  LocalChecks(HostContext context) {
+  LocalChecks(HostContext context, CheckControl control) {
     this.context = context;
+    this.control = control;
+  }
+
+  /** Sets the group's feature level, before a check is announced. */
+  void setFeatureLevel(int level) {
+    hashesDerivedState = level >= DERIVED_FEATURE_LEVEL;
   }
 
   /**
@@ -80,11 +92,34 @@ final class LocalChecks implements CheckControl.Observer {
       remember(id, Answer.failed(e.toString()));
       return;
     }
-    if (view.state() == null) {
-      remember(id, new Answer(Stage.DONE, 0, view.format(), view.sessions(), ""));
+    if (view.state() != null) {
+      start(new Hashing(context, view, answer -> onHashed(id, answer)));
       return;
     }
-    Hashing task = new Hashing(context, view, answer -> onHashed(id, answer));
+    Answer sessionsOnly = new Answer(Stage.DONE, 0, view.format(), view.sessions(), "");
+    Snapshot derived = derivedState(index);
+    if (derived == null) {
+      remember(id, sessionsOnly);
+      return;
+    }
+    // The sessions are compared even if this hash fails or is cancelled.
+    start(
+        new Hashing(
+            context,
+            new CheckControl.View(view.format(), view.sessions(), derived),
+            end -> onHashed(id, end.stage() == Stage.DONE ? end.asDerived() : sessionsOnly)));
+  }
+
+  private @Nullable Snapshot derivedState(long index) {
+    try {
+      return hashesDerivedState ? control.derivedState() : null;
+    } catch (RuntimeException e) {
+      LOG.warn("a state check compares only the sessions at index {}: state() threw", index, e);
+      return null;
+    }
+  }
+
+  private void start(Hashing task) {
     synchronized (this) {
       hashing = task;
       if (isStopped) {

@@ -76,7 +76,7 @@ public final class StateChecks implements GroupPart {
     this.queries = queries;
     this.requests = requests;
     this.control = control;
-    this.local = new LocalChecks(context);
+    this.local = new LocalChecks(context, control);
     this.schedule =
         context.options.stateCheckInterval().isZero()
             ? null
@@ -90,7 +90,9 @@ public final class StateChecks implements GroupPart {
   private void answer(byte[] question, Consumer<byte[]> reply) {
     if (question.length == Gathering.QUESTION_BYTES) {
       ByteBuffer in = ByteBuffer.wrap(question);
-      reply.accept(local.answer(in.getLong(), in.getLong(), core.status().appliedIndex()).encode());
+      Status status = core.status();
+      local.setFeatureLevel(status.membership().featureLevel());
+      reply.accept(local.answer(in.getLong(), in.getLong(), status.appliedIndex()).encode());
     }
   }
 
@@ -158,7 +160,8 @@ public final class StateChecks implements GroupPart {
       StateCheck result = running.advance(core.status(), now);
       if (result != null) {
         context.metrics.stateChecks.add(1);
-        log(result);
+        context.metrics.stateCheckWarnings.add(running.hasDerivedDifference() ? 1 : 0);
+        log(result, running.hasDerivedDifference());
         end(running, future -> future.complete(result));
       }
     } catch (CompletionException e) {
@@ -168,11 +171,16 @@ public final class StateChecks implements GroupPart {
     }
   }
 
-  private void log(StateCheck result) {
+  private void log(StateCheck result, boolean hasDerivedDifference) {
     if (!result.oddMembers().isEmpty() || result.verdict() == StateCheck.Verdict.UNDECIDED) {
       LOG.error(
           "{}: the replicas differ: {}. Nothing is replaced automatically; find out which state is right, then replace the wrong replicas"
               + Runbook.REPLICAS_DIFFER.reference(),
+          name(),
+          result);
+    } else if (hasDerivedDifference) {
+      LOG.warn(
+          "{}: the replicas may have diverged: {}. Check that apply is deterministic (see docs/4-operate/runbook.md#only-state-differs)",
           name(),
           result);
     } else if (!result.members(StateCheck.Outcome.FAILED).isEmpty()) {

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import dev.balsa.raft.service.snapshot.SnapshotMode;
+import dev.balsa.raft.spi.StateMachine.Snapshot;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state that a {@link TypedStateMachine} had when it was new. Restoring it frees the old state
+ * before a large snapshot is decoded, so that the heap need not hold both. That only saves memory,
+ * so a failure here is ignored.
+ *
+ * <p><b>Threads.</b> The one that applies commands.
+ */
+@NullMarked
+final class InitialState<S> {
+  private static final Logger LOG = LoggerFactory.getLogger(InitialState.class);
+  private static final int MAX_BYTES = 1 << 20;
+
+  /** A snapshot is large from this fraction of the heap: its objects can take 16 times as much. */
+  private static final int HEAP_FRACTION = 32;
+
+  private final Codec<S> states;
+  private boolean hasChanged;
+  private byte @Nullable [] encoded;
+
+  InitialState(Codec<S> states) {
+    this.states = states;
+  }
+
+  /** Whether the machine has applied or restored anything. */
+  boolean hasChanged() {
+    return hasChanged;
+  }
+
+  /** Called before the state changes. Keeps it the first time, unless the view is null. */
+  void beforeChange(Supplier<@Nullable Snapshot> views) {
+    if (hasChanged) {
+      return;
+    }
+    hasChanged = true;
+    try {
+      Snapshot view = views.get();
+      if (view != null) {
+        BoundedBytes out = new BoundedBytes();
+        view.writeTo(out);
+        encoded = out.bytes.toByteArray();
+      }
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("the initial state is not kept", e);
+    }
+  }
+
+  /** Passes the initial state to {@code restore} if a snapshot of this size is large. */
+  void maybeRestore(long snapshotBytes, Consumer<S> restore) {
+    byte[] bytes = encoded;
+    if (bytes == null || snapshotBytes < Runtime.getRuntime().maxMemory() / HEAP_FRACTION) {
+      return;
+    }
+    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+    try {
+      restore.accept(SnapshotMode.read(() -> states.read(in)));
+    } catch (IOException | RuntimeException e) {
+      LOG.debug("the old state stays on the heap while a snapshot is read", e);
+    }
+  }
+
+  private static final class BoundedBytes extends OutputStream {
+    final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] data, int offset, int length) throws IOException {
+      if (length > MAX_BYTES - bytes.size()) {
+        throw new IOException("the state has over " + MAX_BYTES + " bytes");
+      }
+      bytes.write(data, offset, length);
+    }
+  }
+}

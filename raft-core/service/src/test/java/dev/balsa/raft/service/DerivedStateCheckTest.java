@@ -1,0 +1,228 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.StateCheck;
+import dev.balsa.raft.node.StateCheck.Outcome;
+import dev.balsa.raft.node.StateCheck.Verdict;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** The state check of a machine on the heap that does not implement {@link Checked}. */
+class DerivedStateCheckTest {
+  record State(long total, Map<String, Long> values, @Since(2) long added) {}
+
+  private static final Codec<State> DERIVED = Codec.of(State.class);
+
+  private static class Machine extends TypedStateMachine<Long, Long, State>
+      implements Total, Versioned {
+    Map<String, Long> values = new LinkedHashMap<>();
+    long added;
+    int supportedVersion = 2;
+    int views;
+    boolean isBroken;
+    private long total;
+
+    Machine(Codec<State> states) {
+      super(Codec.LONG, Codec.LONG, states);
+    }
+
+    @Override
+    public long total() {
+      return total;
+    }
+
+    @Override
+    public int supportedVersion() {
+      return supportedVersion;
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      total += amount;
+      return total;
+    }
+
+    @Override
+    protected State state() {
+      if (isBroken) {
+        throw new IllegalStateException("injected");
+      }
+      views++;
+      return new State(total, new LinkedHashMap<>(values), added);
+    }
+
+    @Override
+    protected void restoreState(State state) {
+      total = state.total();
+      values = new LinkedHashMap<>(state.values());
+      added = state.added();
+    }
+  }
+
+  private static final class Binding extends Machine implements Checked {
+    Binding() {
+      super(DERIVED);
+    }
+
+    @Override
+    public Snapshot canonicalState() {
+      State copy = state();
+      return out -> out.write(DERIVED.encode(copy));
+    }
+  }
+
+  private Group group;
+
+  private void start(int level, Function<Long, Total> machines) {
+    group = new Group(null, machines, level);
+    add(5);
+  }
+
+  private void start() {
+    start(5, id -> new Machine(DERIVED));
+  }
+
+  private void add(long amount) {
+    group.await(group.clientOf(group.leader()).proposeOnce("key " + amount, amount));
+    group.run(Duration.ofSeconds(1));
+  }
+
+  private Machine machine(long id) {
+    return (Machine) group.machines.get(id);
+  }
+
+  private StateCheck check() {
+    return group.await(group.nodes.get(1L).checkState());
+  }
+
+  private long warnings() {
+    return group.nodes.get(1L).metrics().stateCheckWarnings.value();
+  }
+
+  private void makeAllDiffer() {
+    group.machines.keySet().forEach(id -> machine(id).values.put("clock", id));
+  }
+
+  @Test
+  void differentStatesAreReportedButMakeNoReplicaOdd() {
+    start();
+    makeAllDiffer();
+    StateCheck check = check();
+    assertThat(check.verdict()).isEqualTo(Verdict.INCOMPLETE);
+    assertThat(check.replicas()).allMatch(each -> each.detail().startsWith("state() differs"));
+    assertThat(warnings()).isOne();
+    assertThat(machine(1).checks.findings().index()).isEqualTo(check.index());
+    assertThat(machine(1).checks.findings().hasDifference()).isFalse();
+  }
+
+  @Test
+  void onlyTheMinorityIsNamedAndAReplacementClearsIt() {
+    start();
+    long follower = group.follower();
+    machine(follower).values.put("edited", 1L);
+    assertThat(check().members(Outcome.NOT_COMPARED)).containsExactly(follower);
+
+    group.await(group.nodes.get(follower).restoreFromLeader());
+    group.run(Duration.ofSeconds(5));
+    assertThat(check().verdict()).isEqualTo(Verdict.EQUAL);
+    assertThat(warnings()).isOne();
+  }
+
+  @Test
+  void theOrderOfAMapAndAComponentThatIsNotInUseDoNotCount() {
+    start();
+    for (long id = 1; id <= 3; id++) {
+      machine(id).values.put(id == 1 ? "a" : "b", 0L);
+      machine(id).values.put(id == 1 ? "b" : "a", 0L);
+      machine(id).added = id;
+    }
+    StateCheck check = check();
+    assertThat(check.verdict()).isEqualTo(Verdict.EQUAL);
+    assertThat(check.replicas()).allMatch(each -> each.bytes() > 0 && each.detail().isEmpty());
+    assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void aMemberWithAnotherSupportedVersionRaisesNoWarning() {
+    start();
+    machine(3).supportedVersion = 3;
+    machine(3).values.put("described differently", 1L);
+    assertThat(check().toString()).startsWith("INCOMPLETE").doesNotContain("differs");
+    assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void belowLevelFiveOnlyTheSessionsAreCompared() {
+    start(4, id -> new Machine(DERIVED));
+    makeAllDiffer();
+    int views = machine(1).views;
+    assertThat(check().toString()).startsWith("EQUAL").contains("sessions only");
+    assertThat(machine(1).views).isEqualTo(views);
+  }
+
+  @Test
+  void aCodecThatTheUserHasWrittenIsNotHashed() {
+    start(5, id -> new Machine(Codec.of(DERIVED::write, DERIVED::read)));
+    makeAllDiffer();
+    assertThat(check().toString()).startsWith("EQUAL").contains("sessions only");
+  }
+
+  @Test
+  void checkedStaysBinding() {
+    start(5, id -> new Binding());
+    machine(3).values.put("edited", 1L);
+    assertThat(check().oddMembers()).containsExactly(3L);
+    assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void theSessionsAreComparedEvenIfTheStateCannotBeViewedOrEncoded() {
+    start();
+    machine(1).isBroken = true;
+    machine(3).values.put("not encodable", null);
+    assertThat(check().members(Outcome.EQUAL)).hasSize(3);
+
+    machine(3).restoreState(new State(9, Map.of(), 0));
+    machine(3).values.put("not encodable", null);
+    add(6);
+    assertThat(check().oddMembers()).containsExactly(3L);
+    assertThat(group.nodes.values()).allMatch(node -> node.state() == NodeState.RUNNING);
+    assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void anOddReplicaIsClearedWhenOnlyItsStateStillDiffers() {
+    start();
+    long follower = group.follower();
+    machine(follower).restoreState(new State(9, Map.of(), 0));
+    add(6);
+    assertThat(check().oddMembers()).containsExactly(follower);
+
+    group.await(group.nodes.get(follower).restoreFromLeader());
+    group.run(Duration.ofSeconds(5));
+    makeAllDiffer();
+    assertThat(check().verdict()).isEqualTo(Verdict.INCOMPLETE);
+    assertThat(machine(1).checks.findings().hasDifference()).isFalse();
+  }
+
+  @Test
+  void theCheckWorkerEncodesTheStateAsItWasAtTheEntry() {
+    start();
+    group.heldAgent = "check";
+    CompletableFuture<StateCheck> check = group.nodes.get(1L).checkState();
+    group.run(Duration.ofSeconds(2));
+    add(6);
+    makeAllDiffer();
+    assertThat(check).isNotDone();
+    assertThat(group.nodes.get(1L).metrics().stateCheckBytes.value()).isZero();
+    group.heldAgent = "";
+    assertThat(group.await(check).verdict()).isEqualTo(Verdict.EQUAL);
+  }
+}
