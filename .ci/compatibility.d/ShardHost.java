@@ -40,13 +40,14 @@ public class ShardHost {
     if (Boolean.parseBoolean(arguments[1])) {
       RaftHostBuilder.class.getMethod("preset").invoke(builder); // 1a2188a8 has none
     }
-    serve(configure(builder, arguments), arguments[0], Counters::of, ShardHost::new);
+    serve(configure(builder, arguments), arguments[0], 2, Counters::of, ShardHost::new);
   }
 
   static RaftHostBuilder configure(RaftHostBuilder builder, String[] arguments) throws Exception {
-    Path directory = Path.of(arguments[3]);
-    long self = Long.parseLong(arguments[4]);
-    Members members = Members.of(Arrays.copyOfRange(arguments, 5, arguments.length));
+    int serve = Arrays.asList(arguments).indexOf("serve");
+    Path directory = Path.of(arguments[serve + 1]);
+    long self = Long.parseLong(arguments[serve + 2]);
+    Members members = Members.of(Arrays.copyOfRange(arguments, serve + 3, arguments.length));
     return builder
         .self(self)
         .storage(Wal.in(WalConfig.of(directory.resolve("log")).withSegmentBytes(1 << 20)))
@@ -59,13 +60,14 @@ public class ShardHost {
   static void serve(
       RaftHostBuilder builder,
       String remote,
+      int version,
       LongFunction<Counters> machines,
       BiFunction<RaftHost, Shards<Counters.Command, Long, Counters>, ShardHost> program)
       throws Exception {
     try (RaftHost host = builder.start()) {
       Shards<Counters.Command, Long, Counters> shards =
           Shards.on(host, Counters.COMMANDS, machines)
-              .supportedVersion(2)
+              .supportedVersion(version)
               .clientAddress(remote)
               .start();
       try (RemoteServer server =

@@ -41,7 +41,7 @@ final class FaultyCounters {
   }
 
   /** Fails after its writes, which must be undone. */
-  private static final class Sql extends Counters.Sql {
+  static class Sql extends Counters.Sql {
     Sql(SqlDatabase database) {
       super(database);
     }
@@ -58,7 +58,7 @@ final class FaultyCounters {
   }
 
   /** Fails after its writes, which must be undone. */
-  private static final class Rocks extends Counters.Rocks {
+  static class Rocks extends Counters.Rocks {
     @Override
     protected Long apply(Command command, long index) throws Exception {
       Long result = super.apply(command, index);
@@ -68,7 +68,7 @@ final class FaultyCounters {
   }
 
   /** Fails before its writes, because a rejection does not undo them on the heap. */
-  private static final class Memory extends Counters.Memory {
+  static class Memory extends Counters.Memory {
     @Override
     protected Long apply(Command command, long index) throws Exception {
       injectFault(this, command, index);

@@ -35,21 +35,25 @@ import java.util.stream.Collectors;
  * d34fcf15. Arguments: {@code REMOTE_ADDRESS BACKUP serve DIR ID MEMBER...}. Unless {@code BACKUP}
  * is empty, the host first restores that file.
  */
-public final class Level3Host extends ShardHost {
+public class Level3Host extends ShardHost {
   /** The shards whose replicas cannot start in this process. */
   private static final Set<Long> BLOCKED = ConcurrentHashMap.newKeySet();
 
-  private Level3Host(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
+  Level3Host(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
     super(host, shards);
   }
 
   public static void main(String[] arguments) throws Exception {
+    serve(withPresetAndBackup(arguments), arguments[0], 2, Level3Host::machine, Level3Host::new);
+  }
+
+  static RaftHostBuilder withPresetAndBackup(String[] arguments) throws Exception {
     String backup = arguments[1];
     RaftHostBuilder builder = configure(RaftHost.builder().preset(), arguments);
     if (!backup.isEmpty()) {
       Shards.restore(builder, Backup.open(Path.of(backup)));
     }
-    serve(builder, arguments[0], Level3Host::machine, Level3Host::new);
+    return builder;
   }
 
   private static Counters machine(long shard) {
@@ -148,7 +152,7 @@ public final class Level3Host extends ShardHost {
 
   /** Writes or verifies a backup, and describes it. */
   private String onBackup(String[] words) {
-    Path file = Path.of(String.join(" ", Arrays.copyOfRange(words, 1, words.length)));
+    Path file = file(words, 1);
     try {
       if (words[0].equals("backup")) {
         return describe(shards.backup(BackupWriter.to(file)));
@@ -185,7 +189,12 @@ public final class Level3Host extends ShardHost {
     return call.isDone() ? ok(call) : "ok";
   }
 
-  private static long number(String[] words, int position) {
+  /** The rest of the request, because a path may contain blanks. */
+  static Path file(String[] words, int first) {
+    return Path.of(String.join(" ", Arrays.copyOfRange(words, first, words.length)));
+  }
+
+  static long number(String[] words, int position) {
     return Long.parseLong(words[position]);
   }
 

@@ -22,6 +22,7 @@ enum Build {
   RELEASE_C2F0D16D("c2f0d16", 1),
   RELEASE_1A2188A8("1a2188a", 2),
   RELEASE_D34FCF15("d34fcf1", 3),
+  RELEASE_9230B7E9("9230b7e", 4),
   CURRENT("", RaftHost.supportedFeatureLevel());
 
   /** For {@code @MethodSource}. */
@@ -38,6 +39,10 @@ enum Build {
   /** For {@code @MethodSource}: the releases with the preset, skips, recovery and backups. */
   static final String RELEASES_SINCE_LEVEL_3 =
       "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel3";
+
+  /** For {@code @MethodSource}: the releases with migrations, automatic skips and service ids. */
+  static final String RELEASES_SINCE_LEVEL_4 =
+      "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel4";
 
   private final String directory;
   private final int featureLevel;
@@ -61,6 +66,24 @@ enum Build {
 
   static Stream<Build> releasesSinceLevel3() {
     return releases().filter(release -> release.featureLevel >= 3);
+  }
+
+  static Stream<Build> releasesSinceLevel4() {
+    return releases().filter(release -> release.featureLevel >= 4);
+  }
+
+  /**
+   * The releases that a rolling upgrade starts from, out of those given and the newest. Upgrades
+   * are slow, so all but the oldest and newest release need {@code .ci/compatibility --extended}.
+   */
+  static Stream<Build> upgradeSources(Build... older) {
+    List<Build> all = releases().toList();
+    Build oldest = all.get(0);
+    Build newest = all.get(all.size() - 1);
+    boolean isExtended = Boolean.getBoolean("balsa.extended");
+    return Stream.concat(Stream.of(older), Stream.of(newest))
+        .distinct()
+        .filter(release -> isExtended || release == oldest || release == newest);
   }
 
   /** The highest level that this build supports, which a cluster that it founds reaches. */

@@ -6,6 +6,7 @@ import static dev.balsa.examples.kv.e2e.ShardService.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -37,8 +38,12 @@ class Level3UpgradeIT {
     }
   }
 
+  static Stream<Build> releases() {
+    return Build.upgradeSources(Build.RELEASE_D34FCF15);
+  }
+
   @ParameterizedTest
-  @MethodSource(Build.RELEASES_SINCE_LEVEL_3)
+  @MethodSource("releases")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     service = new ShardService(home, release, 3);
     level3 = new Level3Service(service);

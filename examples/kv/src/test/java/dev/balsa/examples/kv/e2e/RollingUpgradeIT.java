@@ -56,8 +56,12 @@ class RollingUpgradeIT {
     }
   }
 
+  static Stream<Build> releases() {
+    return Build.upgradeSources(Build.releases().toArray(Build[]::new));
+  }
+
   @ParameterizedTest
-  @MethodSource(Build.RELEASES)
+  @MethodSource("releases")
   void upgradeAndRollbackLoseNoAcknowledgedWrite(Build release) throws IOException {
     startCluster(release);
     MemberProcess first = cluster.member(1);
@@ -96,8 +100,7 @@ class RollingUpgradeIT {
   }
 
   static Stream<Build> releasesBelowTheNewestLevel() {
-    return Build.releases()
-        .filter(release -> release.featureLevel() < Build.CURRENT.featureLevel());
+    return releases().filter(release -> release.featureLevel() < Build.CURRENT.featureLevel());
   }
 
   @ParameterizedTest

@@ -33,11 +33,12 @@ import java.util.function.Supplier;
 
 /**
  * A library user's service, which the compatibility tests run with the jars of different builds. It
- * may use only the API of c2f0d16d. Groups with an odd id run a {@link MemoryTotal}, the others a
- * {@link DurableTotal}.
+ * may use only the API of c2f0d16d, except in the request "conflict". Groups with an odd id run a
+ * {@link MemoryTotal}, the others a {@link DurableTotal}.
  *
- * <p>Arguments: {@code export DIR FILE}, {@code restore FILE GROUP}, or {@code serve DIR ID
- * MEMBER...}. The last answers each line of its input with one line, and stops at the input's end.
+ * <p>Arguments: {@code export DIR FILE}, {@code force DIR}, {@code restore FILE GROUP}, or {@code
+ * serve DIR ID MEMBER...}. The last answers each line of its input with one line, and stops at the
+ * input's end.
  */
 final class ServiceProgram {
   /** Starts the answer to a request that may be repeated. */
@@ -59,6 +60,7 @@ final class ServiceProgram {
     Path path = Path.of(arguments[1]);
     switch (arguments[0]) {
       case "export" -> OfflineRecovery.of(log(path)).exportBackup(Path.of(arguments[2]));
+      case "force" -> OfflineRecovery.of(log(path)).forceMembership();
       case "restore" -> {
         LogBackup backup = LogBackup.open(path);
         MemoryTotal machine = new MemoryTotal();
@@ -148,6 +150,7 @@ final class ServiceProgram {
         TypedClient.of(Amount.CODEC, node).withRetryTime(Duration.ofSeconds(2));
     return switch (words[0]) {
       case "level" -> node.status().membership().featureLevel();
+      case "conflict" -> node.status().foundingConflict();
       case "leads" -> node.readyTerm() > 0;
       case "transfer" -> ok(node.transferLeadership(number(words, 2)));
       case "hears" ->

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Upgrades three hosts of a release one by one under load, and rolls them back. They run sessions
@@ -42,9 +42,12 @@ class ServiceUpgradeIT {
     members.forEach(ServiceMember::kill);
   }
 
-  /** {@link ShardUpgradeIT} and {@link Level3UpgradeIT} cover the later releases. */
+  static Stream<Build> releases() {
+    return Build.upgradeSources(Build.RELEASE_C2F0D16D);
+  }
+
   @ParameterizedTest
-  @EnumSource(names = "RELEASE_C2F0D16D")
+  @MethodSource("releases")
   void upgradeAndRollbackApplyEachCommandOnce(Build release) throws Exception {
     ServiceMember first = members.get(0);
     ServiceMember second = members.get(1);

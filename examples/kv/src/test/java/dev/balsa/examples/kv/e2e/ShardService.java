@@ -72,10 +72,11 @@ final class ShardService implements AutoCloseable {
     List<String> arguments =
         new ArrayList<>(
             List.of("-proc:none", "-cp", classPaths.get(build), "-d", directory.toString()));
-    // The subdirectory needs the API of feature level 3.
-    int depth = release.featureLevel() >= 3 ? 2 : 1;
-    try (Stream<Path> files = Files.walk(Project.root().resolve(".ci/compatibility.d"), depth)) {
-      files.filter(Files::isRegularFile).map(Path::toString).forEach(arguments::add);
+    try (Stream<Path> files = Files.walk(Project.root().resolve(".ci/compatibility.d"))) {
+      files
+          .filter(file -> Files.isRegularFile(file) && levelOf(file) <= release.featureLevel())
+          .map(Path::toString)
+          .forEach(arguments::add);
     }
     ByteArrayOutputStream errors = new ByteArrayOutputStream();
     int status =
@@ -85,6 +86,12 @@ final class ShardService implements AutoCloseable {
         .as("javac against %s: %s", build, errors.toString(StandardCharsets.UTF_8))
         .isZero();
     return directory;
+  }
+
+  /** A source in the subdirectory {@code levelN} needs the API of feature level N. */
+  private static int levelOf(Path source) {
+    String directory = source.getParent().getFileName().toString();
+    return directory.startsWith("level") ? Integer.parseInt(directory.replace("level", "")) : 0;
   }
 
   private String[] command(Build build, String main, Stream<String> arguments) {

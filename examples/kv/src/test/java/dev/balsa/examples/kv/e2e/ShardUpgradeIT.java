@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * which must not end the rollback.
  */
 @Tag("e2e")
+@Tag("extended")
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ShardUpgradeIT {
   @TempDir private Path home;
