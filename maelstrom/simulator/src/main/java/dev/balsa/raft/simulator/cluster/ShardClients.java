@@ -20,6 +20,7 @@ final class ShardClients {
   private final ShardSafety safety;
   private final ShardHistory history;
   private final SeededRandom chance;
+  private final ShardWaiters waiters;
   private final @Nullable SessionClients sessions;
 
   /** By host: when the latest write and read that succeeded there were called. */
@@ -31,6 +32,7 @@ final class ShardClients {
     this.world = world;
     this.safety = safety;
     this.history = new ShardHistory(world, safety, group);
+    this.waiters = new ShardWaiters(world, safety, history, group);
     this.chance = world.chance().fork("shard clients", group);
     // Only this profile is free of clock faults, which would void the checks of expiry.
     this.sessions =
@@ -56,6 +58,7 @@ final class ShardClients {
 
   /** A call now and one soon after, so that calls at different replicas overlap. */
   void callAt(ShardReplica at) {
+    waiters.maybeWaitAt(at);
     call(at, !chance.oneIn(4));
     at.member.later(
         chance.logUniform(10_000, MAX_BURST_NANOS),
