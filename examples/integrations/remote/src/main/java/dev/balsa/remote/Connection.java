@@ -56,6 +56,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private final Hosts hosts;
   private final Queue<Attempt> unsent = new ArrayDeque<>();
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
+
+  /** The watches that were sent. They may stay unanswered, and hold up no other call. */
+  private final Map<Long, Sent> parked = new LinkedHashMap<>();
+
   private final long startNanos = System.nanoTime();
   private @Nullable AddressLookup lookup;
   private @Nullable ManagedChannel channel;
@@ -144,8 +148,9 @@ final class Connection implements StreamObserver<ResponseBatch> {
         } else {
           bytes += size;
           call.isSent = true;
-          sentBytes += size;
-          sent.put(++lastId, new Sent(unsent.remove(), System.nanoTime()));
+          sentBytes += call.mayPark() ? 0 : size;
+          (call.mayPark() ? parked : sent)
+              .put(++lastId, new Sent(unsent.remove(), System.nanoTime()));
           batch.addRequests(call.request.setId(lastId));
         }
       }
@@ -177,6 +182,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
       if (answered != null) {
         liveness.onResponse(receivedNanos - answered.nanos());
         sentBytes -= answered.attempt().call().payloadBytes();
+      } else {
+        answered = parked.remove(response.getId());
+      }
+      if (answered != null) {
         if (!response.hasFailure()) {
           onSuccess();
         }
@@ -234,6 +243,21 @@ final class Connection implements StreamObserver<ResponseBatch> {
     Wire.post(hosts.loop, () -> close("the server ended the connection"));
   }
 
+  /**
+   * Called at each tick. A parked watch would take a dead or stuck host for an unchanged answer.
+   */
+  void checkParked(Duration attemptTimeout, long nowNanos) {
+    if (parked.isEmpty()) {
+      return;
+    }
+    Duration limit = Wire.MAX_WATCH_TIME.plus(attemptTimeout);
+    if (nowNanos - parked.values().iterator().next().nanos() > limit.toNanos()) {
+      close("no response to a watch within " + limit.toMillis() + " ms");
+    } else if (liveness.isIdleFor(attemptTimeout.dividedBy(2))) {
+      ping();
+    }
+  }
+
   void closeIfSilent(Duration timeout, long nowNanos) {
     if (isClosed || (isReady() && sent.isEmpty())) {
       return;
@@ -276,7 +300,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** Whether nothing is in flight, and no request has succeeded for a while. */
   boolean isUnused() {
     Duration limit = hasSucceeded ? UNUSED_AFTER_SUCCESS : UNUSED;
-    return sent.isEmpty() && unsent.isEmpty() && System.nanoTime() - usedNanos > limit.toNanos();
+    return sent.isEmpty()
+        && parked.isEmpty()
+        && unsent.isEmpty()
+        && System.nanoTime() - usedNanos > limit.toNanos();
   }
 
   /** Closes a connection that is not needed. */
@@ -301,6 +328,8 @@ final class Connection implements StreamObserver<ResponseBatch> {
     Failure unknown = Failures.unknown("UNREACHABLE", detail);
     sent.values().forEach(each -> fail(each.attempt(), unknown));
     sent.clear();
+    parked.values().forEach(each -> fail(each.attempt(), unknown));
+    parked.clear();
     Failure refused = Failures.refused("UNREACHABLE", detail);
     unsent.forEach(attempt -> fail(attempt, refused));
     unsent.clear();

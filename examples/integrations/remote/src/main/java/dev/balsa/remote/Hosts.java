@@ -246,6 +246,7 @@ final class Hosts {
   void tick(Duration attemptTimeout, Duration pingTimeout) {
     for (Connection connection : connections()) {
       connection.closeIfSilent(attemptTimeout, System.nanoTime());
+      connection.checkParked(attemptTimeout, System.nanoTime());
       connection.checkAlive(pingTimeout);
     }
     endpoints.values().forEach(Endpoint::trim);

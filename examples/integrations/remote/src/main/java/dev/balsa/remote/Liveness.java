@@ -29,6 +29,7 @@ final class Liveness {
   private long nowTick;
   private long roundTripTicks;
   private long silentTicks;
+  private long idleTicks;
   private boolean isPinging;
 
   /** The socket of the connection that this watches. */
@@ -39,6 +40,7 @@ final class Liveness {
         int bytes = super.doReadBytes(buffer);
         if (bytes > 0) {
           silentTicks = 0;
+          idleTicks = 0;
           isPinging = false;
         }
         return bytes;
@@ -49,8 +51,14 @@ final class Liveness {
   /** Returns whether a ping is due. */
   boolean tick(boolean awaitsResponse) {
     nowTick++;
+    idleTicks++;
     silentTicks = awaitsResponse || isPinging ? silentTicks + 1 : 0;
     return !isPinging && silentTicks >= QUIET_TICKS;
+  }
+
+  /** Whether nothing has been received for this long, and no ping is in flight. */
+  boolean isIdleFor(Duration time) {
+    return !isPinging && idleTicks * RemoteClient.TICK_MILLIS >= time.toMillis();
   }
 
   void ping(Channel channel) {

@@ -39,9 +39,15 @@ final class PendingCall {
     return !request.getKey().isEmpty();
   }
 
+  /** Whether a server may leave its attempt unanswered for minutes. */
+  boolean mayPark() {
+    return request.hasWatch() && !request.getWatch().hasTimeoutMillis();
+  }
+
   int payloadBytes() {
     return request.getCommand().size()
         + request.getQuery().size()
+        + request.getWatch().getQuery().size()
         + request.getCommandRecords().size()
         + request.getResultRecords().size();
   }

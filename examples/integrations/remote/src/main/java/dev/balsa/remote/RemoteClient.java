@@ -15,6 +15,7 @@ import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Failure;
 import dev.balsa.remote.proto.Request;
 import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.WatchRequest;
 import io.grpc.ChannelCredentials;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
@@ -75,6 +76,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   private final Protocol<C, R, Q, A> protocol;
   private final Request openSession;
   private final Hosts hosts;
+  private final ClientWatches watches;
   private final Duration timeout;
   private final Duration attemptTimeout;
   private final Duration pingTimeout;
@@ -99,6 +101,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     this.maxRequests = builder.maxRequests;
     this.capacity = new Semaphore(maxRequests);
     this.hosts = new Hosts(builder.seeds, builder.tls, builder.isPlaintext, builder.discovers);
+    this.watches = new ClientWatches(hosts, maxRequests);
     var unused =
         hosts.loop.scheduleWithFixedDelay(
             this::expire, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
@@ -222,6 +225,35 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
         response -> decode(protocol.answers(), response));
   }
 
+  /** Watches a query of the only group. */
+  public Watch<A> watch(Q query) {
+    return watch(0, query);
+  }
+
+  /**
+   * Follows the answer to a query of a shard. It sends nothing until a method of the watch is
+   * called. The server's authorizer treats it as that query.
+   */
+  public Watch<A> watch(long shard, Q query) {
+    Supplier<Request> request;
+    try {
+      Request encoded =
+          Request.newBuilder()
+              .setShard(shard)
+              .setWatch(WatchRequest.newBuilder().setQuery(encode(protocol.queries(), query)))
+              .setComponentVersion(protocol.answers().newestComponentVersion())
+              .build();
+      request = () -> encoded;
+    } catch (RuntimeException | StackOverflowError e) {
+      request =
+          () -> {
+            throw new RemoteRefusedException("QUERY_FAILED", "the request does not encode: " + e);
+          };
+    }
+    return new Watch<>(
+        hosts.loop, watches, request, response -> decode(protocol.answers(), response));
+  }
+
   private static <T> ByteString encode(Codec<T> codec, T value) {
     return ByteString.copyFrom(codec.encode(Objects.requireNonNull(value, "it is null")));
   }
@@ -336,6 +368,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
   private void expire() {
     hosts.tick(attemptTimeout, pingTimeout);
+    watches.tick(timeout);
     shards.values().forEach(shard -> shard.expire(timeout));
     if (shards.size() > MAX_ROUTES) {
       shards.values().removeIf(ShardCalls::isUnused);
@@ -365,6 +398,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
   }
 
   private void closeSessions() {
+    watches.close();
     var unused =
         CompletableFuture.allOf(
                 shards.values().stream()
@@ -441,7 +475,8 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     /**
      * How long a host may take to connect, or leave all requests unanswered, before the client uses
      * another; 1 ms to 1 day, by default 10 s. Keep it above the servers' {@code requestTimeout}.
-     * While the host answers others, one request may take three times as long.
+     * While the host answers others, one request may take three times as long. A host at which only
+     * watches wait is pinged after half of this time without traffic.
      */
     public Builder attemptTimeout(Duration time) {
       attemptTimeout = checked("attemptTimeout", time);
@@ -470,7 +505,7 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
 
     /**
      * Calls in flight; at least 1, by default 8,192. Further ones are refused with {@code
-     * OVERLOADED}.
+     * OVERLOADED}. As many watches may wait besides.
      */
     public Builder maxRequests(int count) {
       maxRequests = Wire.inRange("maxRequests", count, Integer.MAX_VALUE);

@@ -32,8 +32,8 @@ public final class RemoteRefusedException extends RaftException {
 
   /**
    * The name of a reason of {@link Refusal}, {@link RejectedException} or {@link ShardException};
-   * or {@code UNREACHABLE}, {@code PERMISSION_DENIED} or {@code QUERY_FAILED}. A newer server may
-   * send others.
+   * or {@code UNREACHABLE}, {@code PERMISSION_DENIED}, {@code UNSUPPORTED} or {@code QUERY_FAILED}.
+   * A newer server may send others.
    */
   public String reason() {
     return reason;

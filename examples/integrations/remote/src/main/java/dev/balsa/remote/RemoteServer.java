@@ -107,8 +107,8 @@ public final class RemoteServer implements AutoCloseable {
   }
 
   /**
-   * Refuses new requests, waits up to 5 s for those in flight, and closes the port. Call it before
-   * closing the host, and not from a callback.
+   * Refuses new requests and all watches, waits up to 5 s for those in flight, and closes the port.
+   * Call it before closing the host, and not from a callback.
    */
   @Override
   public void close() {
@@ -126,6 +126,8 @@ public final class RemoteServer implements AutoCloseable {
     private int maxMessageBytes = 4 << 20;
     private int maxConnections = 1024;
     private int maxRequests = 8192;
+    private int maxWatches = 8192;
+    private long maxWatchBytes = 64 << 20;
     private long memoryBytes;
     private int sessionSharePercent;
     private boolean bindsSessions;
@@ -209,6 +211,29 @@ public final class RemoteServer implements AutoCloseable {
     }
 
     /**
+     * Watches that wait for a change, of all clients; at least 1, by default 8,192. Beyond that
+     * they are refused with {@code OVERLOADED}. They do not count toward {@link #maxRequests}. The
+     * host's {@code inboxCapacity} bounds them too.
+     */
+    public Builder maxWatches(int count) {
+      maxWatches = Wire.inRange("maxWatches", count, Integer.MAX_VALUE);
+      return this;
+    }
+
+    /**
+     * The memory for those watches, beside {@link #memoryBytes}; at least 1, by default 64 MiB.
+     * Each counts as 2 KiB plus three times its request.
+     */
+    public Builder maxWatchBytes(long bytes) {
+      if (bytes < 1) {
+        throw new InvalidOptionException(
+            "maxWatchBytes", "maxWatchBytes must be positive, but is " + bytes);
+      }
+      maxWatchBytes = bytes;
+      return this;
+    }
+
+    /**
      * The memory for all clients' calls, requests and unsent responses; at least 8 * ({@link
      * #maxMessageBytes} + 1 MiB), by default a quarter of the JVM's maximum heap. One connection
      * gets about half. What does not fit is refused with {@code OVERLOADED}. If a command's result
@@ -263,6 +288,8 @@ public final class RemoteServer implements AutoCloseable {
               maxMessageBytes,
               maxConnections,
               maxRequests,
+              maxWatches,
+              maxWatchBytes,
               memoryBytes,
               sessionSharePercent,
               bindsSessions);

@@ -7,6 +7,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.regex.Matcher;
@@ -24,6 +25,9 @@ public final class Wire {
 
   /** A batch of responses is sent when it reaches this size. */
   public static final int RESPONSE_BATCH_BYTES = 64 << 10;
+
+  /** The longest that a server parks a watch which sets no timeout. The shortest is half of it. */
+  public static final Duration MAX_WATCH_TIME = Duration.ofMinutes(2);
 
   private static final Pattern ADDRESS =
       Pattern.compile("(?:\\[([0-9a-fA-F:.]+)]|([\\w.-]+)):(\\d{1,5})");

@@ -39,24 +39,30 @@ final class DataService extends DataGrpc.DataImplBase {
 
   final int maxMessageBytes;
   final LocalGroups groups;
+  final ServerWatches watches;
   private final TypedCalls<?, ?, ?, ?, ?> calls;
   private final Access access;
   private final InFlight inFlight;
 
   DataService(
-      TypedCalls<?, ?, ?, ?, ?> calls, Access access, InFlight inFlight, int maxMessageBytes) {
+      TypedCalls<?, ?, ?, ?, ?> calls,
+      Access access,
+      InFlight inFlight,
+      ServerWatches watches,
+      int maxMessageBytes) {
     this.calls = calls;
     this.groups = calls.groups();
     this.access = access;
     this.inFlight = inFlight;
+    this.watches = watches;
     this.maxMessageBytes = maxMessageBytes;
   }
 
   @Override
   public void call(Request request, StreamObserver<Response> out) {
-    // Without a handler, a response to a cancelled call throws.
-    ((ServerCallStreamObserver<Response>) out).setOnCancelHandler(() -> {});
     MeteredCall<?, ?> call = MeteredCall.current();
+    // Also for other requests: without a handler, a response to a cancelled call throws.
+    ((ServerCallStreamObserver<Response>) out).setOnCancelHandler(() -> watches.cancelAll(call));
     MemoryBudget.Account account = call.connection.account;
     // The stream's own charge ends if the client cancels, but the request goes on.
     if (!account.tryChargeInput(REQUEST_BYTES)) {
@@ -106,6 +112,16 @@ final class DataService extends DataGrpc.DataImplBase {
     ServerConnection from = call.connection;
     Exchange exchange = new Exchange(call, request, startNanos, done);
     (exchange.isQuery ? from.meters.queries : from.meters.commands).increment();
+    if (request.hasWatch()) {
+      park(call, caller, request, exchange);
+      return;
+    }
+    if (request.hasCancelWatch()) {
+      watches.cancel(call, request.getCancelWatch());
+      exchange.reply = Response::newBuilder;
+      done.accept(exchange);
+      return;
+    }
     int size = request.getSerializedSize();
     long requestBytes = size > SMALL_PAYLOAD_BYTES ? (long) MemoryBudget.COPIES * size : 0;
     // Before the server's count, so that this request never looks like another connection's.
@@ -129,17 +145,45 @@ final class DataService extends DataGrpc.DataImplBase {
     var unused = reply.whenComplete(exchange);
   }
 
-  private void admit(
-      MemoryBudget.Account account, CallerIdentity caller, Request request, long bytes) {
+  /** While a watch is parked, it counts toward the limits of watches and no others. */
+  private void park(
+      MeteredCall<?, ?> call, CallerIdentity caller, Request request, Exchange exchange) {
+    CompletableFuture<ServerWatches.Outcome> outcome;
+    try {
+      validate(caller, request);
+      outcome = watches.start(calls, call, request, call.unaryBytes());
+    } catch (RequestRefusedException e) {
+      exchange.failure = Failures.of(e);
+      exchange.done.accept(exchange);
+      return;
+    }
+    call.releaseUnaryBytes();
+    call.connection.account.release(REQUEST_BYTES);
+    var unused = outcome.whenComplete(exchange::onUnparked);
+  }
+
+  private static boolean isQuery(Request request) {
+    return request.hasQuery() || request.hasWatch() || request.hasCancelWatch();
+  }
+
+  private void validate(CallerIdentity caller, Request request) {
     access.check(
         caller,
-        request.hasQuery() ? Action.QUERY : Action.COMMAND,
+        isQuery(request) ? Action.QUERY : Action.COMMAND,
         groups.resolve(request.getShard()));
-    int payload = request.getCommand().size() + request.getQuery().size();
+    int payload =
+        request.getCommand().size()
+            + request.getQuery().size()
+            + request.getWatch().getQuery().size();
     if (payload > maxMessageBytes) {
       throw new RequestRefusedException(
           "TOO_LARGE", Failures.tooLarge("request", payload, maxMessageBytes));
     }
+  }
+
+  private void admit(
+      MemoryBudget.Account account, CallerIdentity caller, Request request, long bytes) {
+    validate(caller, request);
     inFlight.enter();
     if (bytes > 0 && !account.tryStart(bytes)) {
       inFlight.leave();
@@ -157,7 +201,7 @@ final class DataService extends DataGrpc.DataImplBase {
     private final ServerConnection from;
     private final long queryNanosAtStart;
     private final long id;
-    private final long startNanos;
+    private long startNanos;
     private final boolean isQuery;
     private final boolean isRepeatable;
     private final Consumer<Exchange> done;
@@ -174,7 +218,7 @@ final class DataService extends DataGrpc.DataImplBase {
       this.done = done;
       this.id = request.getId();
       this.startNanos = startNanos;
-      this.isQuery = request.hasQuery();
+      this.isQuery = isQuery(request);
       this.isRepeatable = request.getSession() != 0 || !request.getKey().isEmpty();
     }
 
@@ -189,6 +233,22 @@ final class DataService extends DataGrpc.DataImplBase {
       }
       inFlight.leave();
       from.requests.decrementAndGet();
+      done.accept(this);
+    }
+
+    /** Ends a watch. */
+    private void onUnparked(ServerWatches.Outcome outcome, @Nullable Throwable thrown) {
+      from.account.charge(REQUEST_BYTES);
+      startNanos = System.nanoTime(); // its wait is no latency
+      if (thrown == null) {
+        reply = outcome.reply();
+        byte[] encoded = outcome.value();
+        if (encoded != null) {
+          put(encoded);
+        }
+      } else {
+        failure = Failures.of(thrown);
+      }
       done.accept(this);
     }
 

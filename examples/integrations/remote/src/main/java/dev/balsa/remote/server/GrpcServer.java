@@ -41,6 +41,7 @@ public final class GrpcServer {
   private final Server server;
   private final EventLoopGroup loops;
   private final InFlight inFlight;
+  private final ServerWatches watches;
   private final MemoryBudget budget;
   private final PortMeters meters;
   private final String host;
@@ -50,6 +51,7 @@ public final class GrpcServer {
       Server server,
       EventLoopGroup loops,
       InFlight inFlight,
+      ServerWatches watches,
       MemoryBudget budget,
       PortMeters meters,
       String host) {
@@ -58,6 +60,7 @@ public final class GrpcServer {
     this.server = server;
     this.loops = loops;
     this.inFlight = inFlight;
+    this.watches = watches;
     this.host = host;
     this.port = server.getPort();
   }
@@ -102,6 +105,8 @@ public final class GrpcServer {
             Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
     Access access = new Access(options, callers);
     InFlight inFlight = new InFlight(options.maxRequests());
+    ServerWatches watches =
+        new ServerWatches(new WatchLimits(options.maxWatches(), options.maxWatchBytes()));
     server
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
@@ -121,7 +126,7 @@ public final class GrpcServer {
     services.add(new BackupService(groups, access));
     services.add(new HealthService(groups, inFlight, calls != null));
     if (calls != null) {
-      services.add(new DataService(calls, access, inFlight, maxMessageBytes));
+      services.add(new DataService(calls, access, inFlight, watches, maxMessageBytes));
     }
     services.forEach(
         service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));
@@ -130,7 +135,8 @@ public final class GrpcServer {
       if (!options.authorizer().equals(Authorizer.NO_ADMINS)) {
         groups.node(0).allowHalt();
       }
-      return new GrpcServer(started, loops, inFlight, budget, meters, given.getHostString());
+      return new GrpcServer(
+          started, loops, inFlight, watches, budget, meters, given.getHostString());
     } catch (IOException | RuntimeException e) {
       var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
       throw new IOException(
@@ -152,12 +158,13 @@ public final class GrpcServer {
   }
 
   public void visitMetrics(MetricVisitor visitor) {
-    meters.visit(visitor, budget, inFlight);
+    meters.visit(visitor, budget, inFlight, watches.limits);
   }
 
   /** See {@link RemoteServer#close}. */
   public void close() {
     server.shutdown();
+    watches.close();
     try {
       inFlight.drain(DRAIN);
       // Pipelines never end by themselves; this lets their last responses out.

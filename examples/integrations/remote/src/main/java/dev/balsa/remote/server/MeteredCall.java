@@ -293,6 +293,16 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
     }
   }
 
+  /** What a running unary call holds for its stream and its request; 0 for a pipeline. */
+  synchronized long unaryBytes() {
+    return isUnary ? held : 0;
+  }
+
+  /** Stops charging that to the account, because the limits of watches now count it. */
+  synchronized void releaseUnaryBytes() {
+    release(unaryBytes());
+  }
+
   /** What only the client can free. A unary call that is running waits for the server. */
   synchronized long bytesWaitingForClient() {
     return isUnary && isHalfClosed && !isClosed ? 0 : held;

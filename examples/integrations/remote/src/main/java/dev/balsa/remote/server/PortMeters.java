@@ -39,9 +39,9 @@ final class PortMeters {
     }
   }
 
-  void visit(MetricVisitor to, MemoryBudget budget, InFlight inFlight) {
+  void visit(MetricVisitor to, MemoryBudget budget, InFlight inFlight, WatchLimits watches) {
     counter(to, "commands", "requests", "Commands and session requests received", commands);
-    counter(to, "queries", "requests", "Queries received", queries);
+    counter(to, "queries", "requests", "Queries and watch requests received", queries);
     counter(to, "admin_calls", "calls", "Administrative calls received", adminCalls);
     counter(to, "refused", "requests", "Requests refused, for any reason", refused);
     counter(to, "overloaded", "requests", "Requests refused with OVERLOADED", overloaded);
@@ -56,6 +56,8 @@ final class PortMeters {
     counter(to, "evictions", "connections", "Slow clients disconnected", evictions);
     gauge(to, "connections", "connections", "Open client connections", connections::get);
     gauge(to, "requests_in_flight", "requests", "Commands and queries running", inFlight::count);
+    gauge(to, "watches", "requests", "Watches that wait for a change", watches::count);
+    gauge(to, "watch_bytes", "bytes", "Memory charged to watches", watches::bytes);
     gauge(to, "memory_bytes", "bytes", "Memory charged to clients", budget::usedBytes);
     gauge(to, "memory_limit_bytes", "bytes", "The server's memoryBytes", () -> budget.capacity);
     to.histogram(

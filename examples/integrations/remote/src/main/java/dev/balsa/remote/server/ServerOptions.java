@@ -31,6 +31,8 @@ public record ServerOptions(
     int maxMessageBytes,
     int maxConnections,
     int maxRequests,
+    int maxWatches,
+    long maxWatchBytes,
     long memoryBytes,
     int sessionSharePercent,
     boolean bindsSessions) {

@@ -65,10 +65,12 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
         () -> {
           isClosed = true;
           unsent.clear();
+          service.watches.cancelAll(call);
         });
     call.setOnRefusal(
         failure -> {
           refusal = failure;
+          service.watches.cancelAll(call); // the refusal waits for every response
           onCompleted();
         });
     out.setOnReadyHandler(this::flushSoon);

@@ -104,6 +104,7 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
           client(node, output)
               .closeSession(request.getCloseSession())
               .thenApply(none -> () -> from(node));
+      case WATCH, CANCEL_WATCH -> throw new IllegalStateException("ServerWatches runs these");
       case OPERATION_NOT_SET ->
           throw new RequestRefusedException(
               "INVALID", "set one of the fields of Request.operation that this server knows");

@@ -101,7 +101,10 @@ final class ShardWaiters {
     }
 
     private boolean accepts(long count) {
-      safety.require(count >= lastAnswer, Property.LINEARIZABILITY, "a waiter sees an older state than before");
+      safety.require(
+          count >= lastAnswer,
+          Property.LINEARIZABILITY,
+          "a waiter sees an older state than before");
       lastAnswer = count;
       if (!firstAnswer.isDone()) {
         target = count + growth;
@@ -112,16 +115,26 @@ final class ShardWaiters {
 
     private void onEnded(@Nullable Long count, @Nullable Throwable thrown) {
       if (thrown == null) {
-        safety.require(count != null && count >= target, Property.OUTCOMES, "a waiter gets an answer that it has rejected");
+        safety.require(
+            count != null && count >= target,
+            Property.OUTCOMES,
+            "a waiter gets an answer that it has rejected");
         outcome.complete(lastAnswer);
         return;
       }
       Throwable failure =
           thrown instanceof CancellationException ? Requests.undelivered("cancelled") : thrown;
-      safety.require(failure instanceof RefusedException, Property.OUTCOMES, "a waiter fails with " + failure);
+      safety.require(
+          failure instanceof RefusedException, Property.OUTCOMES, "a waiter fails with " + failure);
       if (RaftException.from(failure).code().equals(RefusedException.CONDITION_NOT_MET)) {
-        safety.require(run.state().count() < target, Property.OUTCOMES, "a waiter times out although its condition holds");
-        safety.require(node.clock().nanoTime() - startNanos >= timeout.toNanos(), Property.OUTCOMES, "a waiter times out early");
+        safety.require(
+            run.state().count() < target,
+            Property.OUTCOMES,
+            "a waiter times out although its condition holds");
+        safety.require(
+            node.clock().nanoTime() - startNanos >= timeout.toNanos(),
+            Property.OUTCOMES,
+            "a waiter times out early");
       }
       firstAnswer.completeExceptionally(failure);
       outcome.completeExceptionally(failure);
@@ -161,14 +174,18 @@ final class ShardWaiters {
               && !node.isRestoring()
               && !node.isReopening();
       probesWhileDue = !serves || run.state().count() >= target ? probesWhileDue + 1 : 0;
-      safety.require(probesWhileDue <= GRACE_PROBES, Property.LIVENESS,
+      safety.require(
+          probesWhileDue <= GRACE_PROBES,
+          Property.LIVENESS,
           serves
               ? "a waiter is not woken although its condition holds"
               : "a waiter stays at a replica that serves no reads");
       // A busy loop may skip ticks, but runs at least one for each probe.
       long requestTicks = world.options().requestTimeout().dividedBy(world.options().tick());
       probesWithoutLeader = node.status().leader() == 0 ? probesWithoutLeader + 1 : 0;
-      safety.require(probesWithoutLeader <= requestTicks + GRACE_PROBES, Property.LIVENESS,
+      safety.require(
+          probesWithoutLeader <= requestTicks + GRACE_PROBES,
+          Property.LIVENESS,
           "a waiter stays at a replica that has lost its leader");
     }
   }

@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.proto.Failure;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import io.netty.channel.EventLoop;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the answer to one query without polling; see {@link RemoteClient#watch}. It delivers the
+ * latest answer and not every one, so a change that is undone soon may go unseen. Two answers
+ * differ if their encoded bytes do. Every answer is as current as that of a linearizable query
+ * which began with the call, so none is older than the one before it.
+ *
+ * <p>A call has no time limit while a server serves it, and continues through elections, restarts
+ * and moves of the shard. It fails with a retryable {@link RemoteRefusedException} if no server has
+ * served it for the client's {@linkplain RemoteClient.Builder#timeout timeout}, and at once for a
+ * lasting cause, such as {@code QUERY_FAILED}, {@code HALTED}, or {@code UNSUPPORTED} from a server
+ * of an older release. The watch stays usable after either.
+ *
+ * <p>A watch has one call at a time, and holds nothing at a server between calls. Cancelling a
+ * call's future, or completing it as {@link CompletableFuture#orTimeout} does, ends the call and
+ * loses no answer.
+ *
+ * <p><b>Threads.</b> Safe for any thread. Futures complete on the client's thread, so their
+ * callbacks must not block.
+ *
+ * @param <A> the type of the answers
+ */
+@NullMarked
+public final class Watch<A> implements AutoCloseable {
+  private final EventLoop loop;
+  private final ClientWatches calls;
+  private final Supplier<Request> request;
+  private final Function<Response, A> decoder;
+
+  /** The tag of the last answer that was delivered. Belongs to the loop. */
+  private ByteString seenTag = ByteString.EMPTY;
+
+  // Guarded by this.
+  private @Nullable CompletableFuture<?> current;
+  private boolean isClosed;
+
+  Watch(
+      EventLoop loop,
+      ClientWatches calls,
+      Supplier<Request> request,
+      Function<Response, A> decoder) {
+    this.loop = loop;
+    this.calls = calls;
+    this.request = request;
+    this.decoder = decoder;
+  }
+
+  /**
+   * The current answer, once it differs from the last that this watch has delivered. The first call
+   * does not wait for a change.
+   *
+   * @throws IllegalStateException if another call is unfinished, or the watch is closed
+   */
+  public CompletableFuture<A> next() {
+    CompletableFuture<A> future = begin();
+    post(future, () -> poll(future, seenTag, answer -> true));
+    return future;
+  }
+
+  /**
+   * The first answer that meets the condition, beginning with the current one.
+   *
+   * @param condition runs on the client's thread, and must not block
+   * @throws IllegalStateException if another call is unfinished, or the watch is closed
+   */
+  public CompletableFuture<A> until(Predicate<? super A> condition) {
+    Objects.requireNonNull(condition, "condition");
+    CompletableFuture<A> future = begin();
+    post(future, () -> poll(future, ByteString.EMPTY, condition));
+    return future;
+  }
+
+  /**
+   * Passes the current answer and then each changed one to {@code onAnswer}, until the watch is
+   * closed. The consumers run on {@code executor}, one at a time, and may block: the next answer is
+   * fetched when they return.
+   *
+   * @param onOutage gets each retryable failure, after which the last answer may be outdated. The
+   *     watch goes on, and delivers the current answer when it is served again, even if unchanged
+   * @return is cancelled by {@link #close}, and fails with a lasting failure or with what a
+   *     consumer or the executor has thrown. Cancelling it stops the deliveries
+   * @throws IllegalStateException if another call is unfinished, or the watch is closed
+   */
+  public CompletableFuture<@Nullable Void> forEach(
+      Executor executor, Consumer<? super A> onAnswer, Consumer<? super RaftException> onOutage) {
+    Objects.requireNonNull(executor, "executor");
+    Objects.requireNonNull(onAnswer, "onAnswer");
+    Objects.requireNonNull(onOutage, "onOutage");
+    CompletableFuture<@Nullable Void> future = begin();
+    new Subscription(future, executor, onAnswer, onOutage).start();
+    return future;
+  }
+
+  /** Cancels the unfinished call, if any, and refuses further ones. Does not block. */
+  @Override
+  public void close() {
+    CompletableFuture<?> last;
+    synchronized (this) {
+      isClosed = true;
+      last = current;
+    }
+    if (last != null) {
+      last.cancel(false);
+    }
+  }
+
+  private synchronized <T extends @Nullable Object> CompletableFuture<T> begin() {
+    if (isClosed) {
+      throw new IllegalStateException("the watch is closed");
+    }
+    if (current != null && !current.isDone()) {
+      throw new IllegalStateException(
+          "this watch has an unfinished call; wait for its future again, or cancel it");
+    }
+    CompletableFuture<T> future = new ClientFuture<>(loop);
+    current = future;
+    return future;
+  }
+
+  private void post(CompletableFuture<?> future, Runnable task) {
+    if (!Wire.post(loop, task)) {
+      future.completeExceptionally(refusal(ClientWatches.CLOSED));
+    }
+  }
+
+  /** Completes the future with the first answer after that tag which meets the condition. */
+  private void poll(CompletableFuture<A> future, ByteString tag, Predicate<? super A> condition) {
+    Poll poll = new Poll(future, condition);
+    var unused = future.whenComplete((answer, failure) -> Wire.post(loop, poll::cancel));
+    poll.ask(tag);
+  }
+
+  private static RemoteRefusedException refusal(Failure failure) {
+    return new RemoteRefusedException(
+        failure.getReason(), failure.getDetail(), failure.getCode(), failure.getRetryable());
+  }
+
+  /** Waits for one answer. It belongs to the loop. */
+  private final class Poll {
+    private final CompletableFuture<A> future;
+    private final Predicate<? super A> condition;
+    private @Nullable PendingCall call;
+
+    Poll(CompletableFuture<A> future, Predicate<? super A> condition) {
+      this.future = future;
+      this.condition = condition;
+    }
+
+    void ask(ByteString tag) {
+      if (future.isDone()) {
+        return;
+      }
+      Request.Builder next;
+      try {
+        next = request.get().toBuilder();
+      } catch (RemoteRefusedException e) {
+        future.completeExceptionally(e);
+        return;
+      }
+      call = new PendingCall(next.setWatch(next.getWatch().toBuilder().setSeenTag(tag)));
+      var unused = call.result.thenAccept(this::onResponse);
+      calls.start(call);
+    }
+
+    private void onResponse(Response response) {
+      if (response.hasFailure()) {
+        future.completeExceptionally(refusal(response.getFailure()));
+        return;
+      }
+      try {
+        A answer = decode(response);
+        if (!condition.test(answer)) {
+          ask(response.getTag());
+        } else if (future.complete(answer)) {
+          // Only then, or an answer that met a cancelled future would be lost.
+          seenTag = response.getTag();
+        }
+      } catch (RuntimeException | Error e) {
+        future.completeExceptionally(e);
+      }
+    }
+
+    private A decode(Response response) {
+      try {
+        return decoder.apply(response);
+      } catch (RuntimeException | Error e) {
+        throw new RemoteRefusedException(
+            "RESULT_UNREADABLE", "the answer does not decode (" + e + "); use the service's codec");
+      }
+    }
+
+    void cancel() {
+      if (call != null) {
+        calls.cancel(call);
+      }
+    }
+  }
+
+  /** One call of {@link #forEach}. It runs on the loop, except for the consumers. */
+  private final class Subscription {
+    private final CompletableFuture<?> future;
+    private final Executor executor;
+    private final Consumer<? super A> onAnswer;
+    private final Consumer<? super RaftException> onOutage;
+    private CompletableFuture<A> polled = new CompletableFuture<>();
+
+    Subscription(
+        CompletableFuture<?> future,
+        Executor executor,
+        Consumer<? super A> onAnswer,
+        Consumer<? super RaftException> onOutage) {
+      this.future = future;
+      this.executor = executor;
+      this.onAnswer = onAnswer;
+      this.onOutage = onOutage;
+    }
+
+    void start() {
+      var unused = future.whenComplete((none, why) -> Wire.post(loop, () -> polled.cancel(false)));
+      post(future, () -> fetch(ByteString.EMPTY));
+    }
+
+    private void fetch(ByteString tag) {
+      if (!future.isDone()) {
+        polled = new CompletableFuture<>();
+        var unused = polled.whenComplete(this::onPolled);
+        poll(polled, tag, answer -> true);
+      }
+    }
+
+    private void onPolled(A answer, @Nullable Throwable failure) {
+      if (failure == null) {
+        deliver(() -> onAnswer.accept(answer), () -> fetch(seenTag));
+      } else if (failure instanceof RaftException outage && outage.isRetryable()) {
+        deliver(() -> onOutage.accept(outage), () -> calls.later(() -> fetch(ByteString.EMPTY)));
+      } else {
+        future.completeExceptionally(failure);
+      }
+    }
+
+    private void deliver(Runnable consumer, Runnable then) {
+      try {
+        executor.execute(() -> consume(consumer, then));
+      } catch (RuntimeException e) {
+        future.completeExceptionally(e);
+      }
+    }
+
+    private void consume(Runnable consumer, Runnable then) {
+      try {
+        if (!future.isDone()) {
+          consumer.run();
+          post(future, then);
+        }
+      } catch (RuntimeException | Error e) {
+        future.completeExceptionally(e);
+      }
+    }
+  }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.service.Applied;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.spi.StateMachine;
+import dev.balsa.remote.common.Wire;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.WatchRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A server's parked calls. Each is a waiting read of the local replica, which ends when the encoded
+ * answer differs from the one that the client has.
+ *
+ * <p><b>Threads.</b> Any. No future is completed under the lock.
+ */
+@NullMarked
+final class ServerWatches {
+  /** The objects of one parked call, in this server and in the replica. */
+  static final int WATCH_BYTES = 2048;
+
+  /** How a watch has ended, and the encoded answer if it has a new one that is not null. */
+  @SuppressWarnings("ArrayRecordComponent") // instances are not compared
+  record Outcome(TypedCalls.Reply reply, byte @Nullable [] value) {}
+
+  private static final Outcome UNCHANGED =
+      new Outcome(() -> Response.newBuilder().setUnchanged(true), null);
+
+  /** Requests with equal keys have the same answer. Another server may have another handler. */
+  private record Key(ServerWatches server, ByteString query, int version) {}
+
+  final WatchLimits limits;
+
+  /** By gRPC call and request id. */
+  private final Map<MeteredCall<?, ?>, Map<Long, CompletableFuture<Outcome>>> parked =
+      new HashMap<>();
+
+  private boolean isClosed;
+
+  ServerWatches(WatchLimits limits) {
+    this.limits = limits;
+  }
+
+  /**
+   * Parks an authorized request, or throws its refusal.
+   *
+   * @param callBytes what the gRPC call holds for this request alone
+   */
+  CompletableFuture<Outcome> start(
+      TypedCalls<?, ?, ?, ?, ?> calls, MeteredCall<?, ?> call, Request request, long callBytes) {
+    validate(request);
+    long id = request.getId();
+    long bytes = WATCH_BYTES + callBytes + (long) MemoryBudget.COPIES * request.getSerializedSize();
+    CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+    register(call, id, bytes, outcome);
+    CompletableFuture<Outcome> released =
+        outcome.whenComplete((result, failure) -> unregister(call, id, bytes));
+    try {
+      await(calls, request, outcome);
+    } catch (RuntimeException | Error e) {
+      outcome.completeExceptionally(e);
+    }
+    return released;
+  }
+
+  private static void validate(Request request) {
+    int timeoutMillis = request.getWatch().getTimeoutMillis();
+    if (timeoutMillis < 0) {
+      throw new RequestRefusedException(
+          "INVALID", "timeout_millis must be at least 0, but is " + timeoutMillis);
+    }
+    if (request.hasMinIndex()) {
+      throw new RequestRefusedException(
+          "INVALID", "a watch begins with a linearizable read; do not set min_index");
+    }
+  }
+
+  private synchronized void register(
+      MeteredCall<?, ?> call, long id, long bytes, CompletableFuture<Outcome> outcome) {
+    if (isClosed) {
+      throw closing();
+    }
+    if (parked.getOrDefault(call, Map.of()).containsKey(id)) {
+      throw new RequestRefusedException(
+          "INVALID", "a watch with the id " + id + " is open in this pipeline; use another id");
+    }
+    limits.enter(bytes);
+    parked.computeIfAbsent(call, key -> new HashMap<>()).put(id, outcome);
+  }
+
+  private synchronized void unregister(MeteredCall<?, ?> call, long id, long bytes) {
+    limits.leave(bytes);
+    var ofCall = parked.get(call);
+    if (ofCall != null && ofCall.remove(id) != null && ofCall.isEmpty()) {
+      parked.remove(call);
+    }
+  }
+
+  private <R, Q, A, M extends StateMachine<Applied<R>>> void await(
+      TypedCalls<?, R, Q, A, M> calls, Request request, CompletableFuture<Outcome> outcome) {
+    WatchRequest watch = request.getWatch();
+    Q query = calls.queries().decode(watch.getQuery().toByteArray(), "QUERY_FAILED");
+    int version = Math.max(1, request.getComponentVersion());
+    var unused =
+        calls
+            .replicas()
+            .apply(request.getShard())
+            .thenCompose(
+                replica -> {
+                  RaftNode<?> node = replica.node();
+                  CompletableFuture<TaggedAnswer> changed =
+                      node.readWhen(
+                          new Key(this, watch.getQuery(), version),
+                          answerOf(calls, replica, query, version),
+                          answer -> !answer.tag().equals(watch.getSeenTag()),
+                          timeoutOf(watch));
+                  var unusedEnd = outcome.whenComplete((result, failure) -> changed.cancel(false));
+                  return changed.thenApply(answer -> outcomeOf(answer, calls.groups(), node));
+                })
+            .whenComplete((result, failure) -> end(outcome, result, failure));
+  }
+
+  private static <R, Q, A, M extends StateMachine<Applied<R>>> Supplier<TaggedAnswer> answerOf(
+      TypedCalls<?, R, Q, A, M> calls, Shards.Replica<R, M> replica, Q query, int version) {
+    return () -> {
+      try {
+        A answer = calls.handler().answer(replica.machine(), query);
+        return TaggedAnswer.of(
+            answer == null ? null : calls.protocol().answers().encodeForVersion(answer, version));
+      } catch (Exception | StackOverflowError e) {
+        throw new RequestRefusedException("QUERY_FAILED", e.toString());
+      }
+    };
+  }
+
+  private static Outcome outcomeOf(TaggedAnswer answer, LocalGroups groups, RaftNode<?> node) {
+    ByteString tag = answer.tag();
+    return new Outcome(
+        () -> Response.newBuilder().setTag(tag).setLeader(groups.otherLeader(node)),
+        answer.encoded());
+  }
+
+  private static Duration timeoutOf(WatchRequest watch) {
+    if (watch.hasTimeoutMillis()) {
+      return Duration.ofMillis(watch.getTimeoutMillis());
+    }
+    // All end on a full minute of this server. Scattered renewals would keep the group awake.
+    long minute = Wire.MAX_WATCH_TIME.toNanos() / 2;
+    return Wire.MAX_WATCH_TIME.minusNanos(Math.floorMod(System.nanoTime(), minute));
+  }
+
+  private static void end(
+      CompletableFuture<Outcome> outcome, Outcome result, @Nullable Throwable failure) {
+    if (failure == null) {
+      outcome.complete(result);
+    } else if (RaftException.from(failure).code().equals(RefusedException.CONDITION_NOT_MET)) {
+      outcome.complete(UNCHANGED);
+    } else {
+      outcome.completeExceptionally(failure);
+    }
+  }
+
+  /** Ends one watch of a pipeline, if it is still parked. */
+  void cancel(MeteredCall<?, ?> call, long id) {
+    CompletableFuture<Outcome> outcome;
+    synchronized (this) {
+      outcome = parked.getOrDefault(call, Map.of()).get(id);
+    }
+    if (outcome != null) {
+      outcome.complete(UNCHANGED);
+    }
+  }
+
+  /** Ends the watches of a gRPC call that is ending. */
+  void cancelAll(MeteredCall<?, ?> call) {
+    List<CompletableFuture<Outcome>> outcomes;
+    synchronized (this) {
+      outcomes = List.copyOf(parked.getOrDefault(call, Map.of()).values());
+    }
+    outcomes.forEach(outcome -> outcome.complete(UNCHANGED));
+  }
+
+  /** Refuses all watches, also later ones, so that their clients go on at another host. */
+  void close() {
+    List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
+    synchronized (this) {
+      isClosed = true;
+      parked.values().forEach(ofCall -> outcomes.addAll(ofCall.values()));
+    }
+    outcomes.forEach(outcome -> outcome.completeExceptionally(closing()));
+  }
+
+  private static RequestRefusedException closing() {
+    return new RequestRefusedException("STOPPED", "the server is closing; use another host");
+  }
+}

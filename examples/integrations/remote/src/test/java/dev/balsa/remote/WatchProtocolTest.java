@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote;
+
+import static dev.balsa.remote.TestCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.remote.common.Failures;
+import dev.balsa.remote.proto.DataGrpc;
+import dev.balsa.remote.proto.Request;
+import dev.balsa.remote.proto.RequestBatch;
+import dev.balsa.remote.proto.Response;
+import dev.balsa.remote.proto.ResponseBatch;
+import dev.balsa.remote.proto.WatchRequest;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** Watches as a client in another language makes them, and against an older server. */
+class WatchProtocolTest extends RemoteFixture {
+  private static WatchRequest.Builder total() {
+    return query("total");
+  }
+
+  private static WatchRequest.Builder query(String text) {
+    return WatchRequest.newBuilder().setQuery(ByteString.copyFrom(Codec.STRING.encode(text)));
+  }
+
+  private static Request request(WatchRequest.Builder watch) {
+    return Request.newBuilder().setWatch(watch).build();
+  }
+
+  @Test
+  void aUnaryCallWaitsWithoutUsingThePortsMemory() throws Exception {
+    RemoteServer server = single(builder -> builder.maxWatchBytes(32 << 10)).server;
+    var channel = channel(server);
+    var blocking = DataGrpc.newBlockingStub(channel);
+    var futures = DataGrpc.newFutureStub(channel);
+    Response first = blocking.call(request(total()));
+    assertThat(Codec.LONG.decode(first.getValue().toByteArray())).isZero();
+    Response same = blocking.call(request(total().setSeenTag(first.getTag()).setTimeoutMillis(20)));
+    assertThat(same).isEqualTo(Response.newBuilder().setUnchanged(true).build());
+
+    var changed = futures.call(request(total().setSeenTag(first.getTag())));
+    var cancelled = futures.call(request(total().setSeenTag(first.getTag())));
+    await(() -> metric(server, "watches") == 2 && metric(server, "memory_bytes") == 0);
+    assertOnWire(
+        () -> blocking.call(request(query("x".repeat(4000)))),
+        "refused",
+        "OVERLOADED: the server has 2 watches");
+    assertOnWire(() -> blocking.call(request(query("x".repeat(20_000)))), "refused", "TOO_LARGE");
+    assertOnWire(
+        () -> blocking.call(request(total().setTimeoutMillis(-1))), "refused", "but is -1");
+    assertOnWire(
+        () -> blocking.call(request(total()).toBuilder().setMinIndex(1).build()),
+        "refused",
+        "min_index");
+    cancelled.cancel(true);
+    await(() -> metric(server, "watches") == 1);
+    blocking.call(add(5).build());
+    assertThat(Codec.LONG.decode(changed.get().getValue().toByteArray())).isEqualTo(5);
+
+    var atClose = futures.call(request(total().setSeenTag(changed.get().getTag())));
+    await(() -> metric(server, "watches") == 1 && metric(server, "memory_bytes") == 0);
+    server.close();
+    assertThatThrownBy(atClose::get).hasMessageContaining("STOPPED: the server is closing");
+  }
+
+  @Test
+  void anOlderServersRefusalNamesTheRemedy() throws Exception {
+    Server older =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+            .addService(new OlderServer())
+            .build()
+            .start();
+    closing(older::shutdownNow);
+    var client = client("127.0.0.1:" + older.getPort());
+    assertRefused(client.watch(1, "total").next(), "UNSUPPORTED", "upgrade the servers");
+    assertRefused(client.watch(2, "total").next(), "UNSUPPORTED", "upgrade the servers");
+  }
+
+  /** Answers as a server without watches does. Its authorizer allows no commands in shard 2. */
+  private static final class OlderServer extends DataGrpc.DataImplBase {
+    @Override
+    public StreamObserver<RequestBatch> pipeline(StreamObserver<ResponseBatch> out) {
+      out.onNext(ResponseBatch.newBuilder().setMaxMessageBytes(1024).build());
+      Consumer<Request> refuse =
+          request -> {
+            var failure =
+                request.getShard() == 2
+                    ? Failures.refused(
+                        "PERMISSION_DENIED",
+                        "the server's authorizer does not allow COMMAND to a caller")
+                    : Failures.refused(
+                        "INVALID", "set one of command, query, open_session and close_session");
+            var response = Response.newBuilder().setId(request.getId()).setFailure(failure);
+            out.onNext(ResponseBatch.newBuilder().addResponses(response).build());
+          };
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(RequestBatch batch) {
+          batch.getRequestsList().forEach(refuse);
+        }
+
+        @Override
+        public void onError(Throwable error) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+  }
+}
