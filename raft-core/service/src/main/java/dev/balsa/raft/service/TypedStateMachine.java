@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
@@ -44,7 +45,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   protected TypedStateMachine(Codec<C> commands, Codec<R> results, Codec<S> states) {
     super(commands, results, DerivedCodecs.shapeOf(states));
     this.states = Objects.requireNonNull(states, "states");
-    this.initial = new InitialState<>(states);
+    this.initial = new InitialState<>(states::read);
   }
 
   /**

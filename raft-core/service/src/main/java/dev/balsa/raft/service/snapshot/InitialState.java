@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.snapshot;
 
-import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -16,35 +15,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that a {@link TypedStateMachine} had when it was new. Restoring it frees the old state
+ * The state that a typed machine on the heap had when it was new. Restoring it frees the old state
  * before a large snapshot is decoded, so that the heap need not hold both. That only saves memory,
  * so a failure here is ignored.
  *
  * <p><b>Threads.</b> The one that applies commands.
  */
 @NullMarked
-final class InitialState<S> {
+public final class InitialState<S> {
   private static final Logger LOG = LoggerFactory.getLogger(InitialState.class);
   private static final int MAX_BYTES = 1 << 20;
 
   /** A snapshot is large from this fraction of the heap: its objects can take 16 times as much. */
   private static final int HEAP_FRACTION = 32;
 
-  private final Codec<S> states;
+  private final Decoder<S> states;
   private boolean hasChanged;
   private byte @Nullable [] encoded;
 
-  InitialState(Codec<S> states) {
+  /** Reads a state, as its codec does. */
+  public interface Decoder<S> {
+    S read(DataInputStream in) throws IOException;
+  }
+
+  public InitialState(Decoder<S> states) {
     this.states = states;
   }
 
   /** Whether the machine has applied or restored anything. */
-  boolean hasChanged() {
+  public boolean hasChanged() {
     return hasChanged;
   }
 
   /** Called before the state changes. Keeps it the first time, unless the view is null. */
-  void beforeChange(Supplier<@Nullable Snapshot> views) {
+  public void beforeChange(Supplier<@Nullable Snapshot> views) {
     if (hasChanged) {
       return;
     }
@@ -62,7 +66,7 @@ final class InitialState<S> {
   }
 
   /** Passes the initial state to {@code restore} if a snapshot of this size is large. */
-  void maybeRestore(long snapshotBytes, Consumer<S> restore) {
+  public void maybeRestore(long snapshotBytes, Consumer<S> restore) {
     byte[] bytes = encoded;
     if (bytes == null || snapshotBytes < Runtime.getRuntime().maxMemory() / HEAP_FRACTION) {
       return;
