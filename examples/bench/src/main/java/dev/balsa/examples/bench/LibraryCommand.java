@@ -38,6 +38,8 @@ import picocli.CommandLine.Spec;
           + " baselines are heap1, sqlite-alone and rocksdb-alone (no Raft; transactions of 64), and"
           + " with +scan the same mode without it. That of groupsN is floorN, which does only the"
           + " I/O and the thread handoffs.",
+      "The modes ordered and remote-ordered use ordered sessions, on the members of their baselines,"
+          + " sessions and remote.",
       "With --modes remote and --against jraft-rpc, a client in a fourth process proposes.",
       "With BALSA_JAVA_OPTS=-Dbench.blocking=true, threads wait for the requests instead of callbacks."
     },
@@ -67,7 +69,8 @@ final class LibraryCommand implements Callable<Integer> {
       defaultValue = "leader",
       paramLabel = "MODE",
       description =
-          "Any of leader, follower, reads, lease-reads, sessions, remote, fdatasync, groups[N],"
+          "Any of leader, follower, reads, lease-reads, sessions, ordered, remote,"
+              + " remote-ordered, fdatasync, groups[N],"
               + " floor[N], heap[N], sqlite[N], rocksdb[N], sqlite-alone and rocksdb-alone, in"
               + " interleaved rounds; service stands for all that the description names. Without"
               + " --against, each is compared with its baseline or, if the run has no such pair,"
@@ -85,7 +88,7 @@ final class LibraryCommand implements Callable<Integer> {
       names = "--sessions",
       defaultValue = "16",
       paramLabel = "COUNT",
-      description = "Sessions of the mode sessions. Default: ${DEFAULT-VALUE}.")
+      description = "Sessions of the modes sessions and ordered. Default: ${DEFAULT-VALUE}.")
   private int sessions;
 
   @Option(

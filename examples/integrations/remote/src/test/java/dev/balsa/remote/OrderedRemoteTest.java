@@ -28,7 +28,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -152,13 +151,13 @@ class OrderedRemoteTest extends RemoteFixture {
   @Test
   void aCommandThatIsRefusedForGoodEndsTheSession() throws Exception {
     var host = single(server -> server);
-    CountDownLatch mayApply = new CountDownLatch(1);
+    CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
     var client = client(RemoteClient.builder(host.address).maxRequests(2));
     var session = client.openOrderedSession().get();
-    host.machine.onApply = () -> catchThrowable(mayApply::await);
+    host.machine.onApply = mayApply::join;
     var calls = Stream.generate(() -> session.propose(1L)).limit(4).toList();
     assertThat(calls).noneMatch(Future::isDone);
-    mayApply.countDown();
+    mayApply.complete(true);
 
     assertThat(calls.get(1).get().result()).isEqualTo(2);
     assertRefused(calls.get(2), "OVERLOADED", "maxRequests=2");

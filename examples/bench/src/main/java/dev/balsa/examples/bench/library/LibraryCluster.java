@@ -39,7 +39,7 @@ public final class LibraryCluster implements AutoCloseable {
         System.getProperty("java.class.path"),
         setup.javaOptions(),
         2,
-        setup.mode() == Mode.REMOTE);
+        setup.mode().members() == Mode.REMOTE);
   }
 
   /** Starts members of another library, also with the options of this JVM. */

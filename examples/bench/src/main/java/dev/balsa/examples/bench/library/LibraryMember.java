@@ -39,7 +39,7 @@ final class LibraryMember {
     if (setup.mode() == Mode.FLOOR) {
       return FloorHost.start(self, members, setup.groups(), directory);
     }
-    if (setup.mode() == Mode.REMOTE) {
+    if (setup.mode().members() == Mode.REMOTE) {
       if (!members.addresses().containsKey(self)) {
         return new RemoteProposer(members);
       }
@@ -57,10 +57,10 @@ final class LibraryMember {
     if (setup.mode().isSharded()) {
       return new ShardsProposer(host, members, setup);
     }
-    if (setup.mode() == Mode.REMOTE) {
+    if (setup.mode().members() == Mode.REMOTE) {
       return RemoteProposer.serve(host, members);
     }
-    if (setup.mode() == Mode.SESSIONS) {
+    if (setup.mode().members() == Mode.SESSIONS) {
       return new SessionProposer(host, setup.sessions());
     }
     List<RaftNode<Void>> nodes = new ArrayList<>();

@@ -21,8 +21,12 @@ public enum Mode {
   GROUPS,
   /** Proposes typed commands at the leader, through several sessions in rotation. */
   SESSIONS,
+  /** The same through ordered sessions. */
+  ORDERED,
   /** Proposes typed commands from a fourth process, through one remote client. */
   REMOTE,
+  /** The same through one ordered session of that client. */
+  REMOTE_ORDERED,
   /** Writes and syncs one payload at a time, without Raft: the floor of a command's latency. */
   FDATASYNC,
   /** Sends upserts through a remote client in one member's process, to shards in memory. */
@@ -48,7 +52,12 @@ public enum Mode {
 
   /** The mode whose members also serve this one. */
   public Mode members() {
-    return this == FOLLOWER || this == READS ? LEADER : this;
+    return switch (this) {
+      case FOLLOWER, READS -> LEADER;
+      case ORDERED -> SESSIONS;
+      case REMOTE_ORDERED -> REMOTE;
+      default -> this;
+    };
   }
 
   /** Its name on the command line and in reports. */

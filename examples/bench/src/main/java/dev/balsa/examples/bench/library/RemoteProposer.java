@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Sends typed commands through a remote client. Each member serves it one port above its own. */
 @NullMarked
@@ -69,5 +71,13 @@ final class RemoteProposer implements Proposer {
   @Override
   public CompletableFuture<?> propose(byte[] command) {
     return client.propose(command);
+  }
+
+  @Override
+  public @Nullable Function<byte[], CompletableFuture<?>> request(Mode mode) {
+    if (mode != Mode.REMOTE_ORDERED) {
+      return Proposer.super.request(mode);
+    }
+    return client.openOrderedSession().join()::propose;
   }
 }

@@ -5,6 +5,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.OrderedSession;
 import dev.balsa.raft.service.Session;
 import dev.balsa.raft.service.SessionLimits;
 import dev.balsa.raft.service.TypedClient;
@@ -26,6 +27,7 @@ final class SessionProposer implements Proposer {
   private final RaftNode<Applied<Long>> node;
   private final int count;
   private final List<Session<byte[], Long>> sessions = new ArrayList<>();
+  private final List<OrderedSession<byte[], Applied<Long>>> ordered = new ArrayList<>();
 
   /** Not synchronized: a lost update only repeats a session. */
   private int next;
@@ -45,6 +47,10 @@ final class SessionProposer implements Proposer {
     return sessions.get(Math.floorMod(next++, count)).propose(command);
   }
 
+  private CompletableFuture<?> proposeInOrder(byte[] command) {
+    return ordered.get(Math.floorMod(next++, count)).propose(command);
+  }
+
   @Override
   public @Nullable Function<byte[], CompletableFuture<?>> request(Mode mode) {
     if (!isLeader()) {
@@ -52,12 +58,15 @@ final class SessionProposer implements Proposer {
     }
     TypedClient<byte[], Long> client = TypedClient.of(Codec.BYTES, node);
     if (sessions.isEmpty()) {
+      client.changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(MAX_UNACKNOWLEDGED)).join();
       while (sessions.size() < count) {
         sessions.add(client.openSession().join());
       }
-      client.changeLimits(SessionLimits.DEFAULT.withMaxUnacknowledged(MAX_UNACKNOWLEDGED)).join();
     }
-    return this::propose;
+    while (mode == Mode.ORDERED && ordered.size() < count) {
+      ordered.add(client.openOrderedSession().join());
+    }
+    return mode == Mode.ORDERED ? this::proposeInOrder : this::propose;
   }
 
   /** Returns each command's index, and has no state. */
