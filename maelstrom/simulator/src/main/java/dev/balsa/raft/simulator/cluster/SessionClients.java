@@ -38,6 +38,7 @@ final class SessionClients {
   private final ShardHistory history;
   private final SeededRandom chance;
   private final List<ShardReplica> replicas;
+  private final OrderedClients ordered;
   private final List<OpenSession> sessions = new ArrayList<>();
   private final Set<Long> sessionIds = new TreeSet<>();
 
@@ -67,6 +68,7 @@ final class SessionClients {
     this.history = history;
     this.chance = chance;
     this.replicas = replicas;
+    this.ordered = new OrderedClients(safety, history, chance.fork("ordered sessions", 0));
   }
 
   /** Below feature level 2 the promises are weaker. */
@@ -93,6 +95,7 @@ final class SessionClients {
         session.next(at);
       }
     }
+    ordered.maybeCallAt(at);
   }
 
   /** A client that retries not at all, briefly, or for longer than any time to live. */

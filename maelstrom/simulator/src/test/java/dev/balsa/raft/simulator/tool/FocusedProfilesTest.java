@@ -30,7 +30,7 @@ class FocusedProfilesTest {
       delimiter = '|',
       textBlock =
           """
-      sessions    | with key .*duplicate;in session .*duplicate;in session .*RejectedException;close session;after its expiry
+      sessions    | with key .*duplicate;in session .*duplicate;in session .*RejectedException;close session;in ordered session .* returns;in ordered session .* fails;after its expiry
       durable     | crash in;install;fetched .*group=[2-9];stop ended;delete ended
       group-churn | rejoin ended;delete ended;the group has stopped;group [2-9]: read \\D*\\d;stopped node
       sleep       | Sleep.*ACCEPT;Sleep.*WAKE;revoked=.\\d;rejoin ended
