@@ -147,9 +147,6 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
 
   @Override
   public CompletableFuture<?> close() {
-    if (client.isClosed()) {
-      return CompletableFuture.completedFuture(true); // it has closed its sessions
-    }
     Request.Builder request = Request.newBuilder().setShard(shard).setCloseSession(session);
     return client.send(new PendingCall(request), response -> true, () -> {});
   }

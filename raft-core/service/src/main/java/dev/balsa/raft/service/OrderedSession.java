@@ -57,7 +57,7 @@ public final class OrderedSession<C, T> {
     /** Completes after the pause. It fails if the group can no longer be reached this way. */
     CompletableFuture<?> after(Duration pause);
 
-    /** Closes the session in the group. Called once. */
+    /** Closes the session in the group, with retries. */
     CompletableFuture<?> close();
   }
 
@@ -131,11 +131,12 @@ public final class OrderedSession<C, T> {
 
   /**
    * Refuses further commands, waits for the earlier ones, and then frees the session in the group.
-   * A session that has ended does that by itself. Safe to repeat.
+   * A session that has ended does that by itself. Once this has succeeded, no command whose outcome
+   * is unknown can still be applied. Call it again if it fails.
    */
   public CompletableFuture<@Nullable Void> close() {
     CompletableFuture<@Nullable Void> result = queue.close();
-    forward(closed, result);
+    forward(closed.isCompletedExceptionally() ? guarded(channel::close) : closed, result);
     deliver();
     return result;
   }

@@ -193,6 +193,12 @@ class OrderedSessionTest {
     assertThat(IntStream.range(0, 5).mapToObj(i -> failureOf(i).mayHaveEffect()))
         .containsExactly(true, true, true, false, false);
     group.assertRejected(propose(1L), Reason.SESSION_EXPIRED, "has ended");
+
+    assertThat(group.failureOf(session.close())).isInstanceOf(RaftException.class);
+    group.network.healAll();
+    group.run(Duration.ofSeconds(3));
+    group.await(session.close());
+    assertThat(openSessions()).isZero();
   }
 
   @Test
