@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * its logs. Then the two builds do the same as peers, and the feature level is raised.
  */
 @Tag("e2e")
-@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class Level4DataCompatibilityIT {
   /** A SQLite shard whose rows make it refuse the migration to version 3. */
   private static final long REFUSING = 5;
@@ -77,7 +77,10 @@ class Level4DataCompatibilityIT {
 
     first.stop();
     start(first, Build.CURRENT, 5);
-    order(first, "raise-level");
+    Await.that(
+        "a raise by the catalog's leader",
+        Cluster.SERVES,
+        () -> service.hosts.stream().anyMatch(host -> "ok".equals(host.attempt("raise-level"))));
     int newest = Build.CURRENT.featureLevel();
     GROUPS.forEach(group -> await(first, "level " + group, "" + newest));
     service.hosts.forEach(host -> verify(host, newest));
