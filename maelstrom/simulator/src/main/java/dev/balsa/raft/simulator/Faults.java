@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -191,12 +192,15 @@ public final class Faults {
             .with(33, Feature.TIME, Feature.LEASES, Feature.PRESET);
     Plan plan =
         (chance, horizon) -> {
+          Set<Feature> features = mix.draw(chance);
           List<FaultKind> kinds =
               drills.stream()
                   .filter(
                       kind ->
-                          kind != FaultKind.IDLE_WITH_SLOW_CLOCK
-                              || mix.draw(chance).contains(Feature.TIME))
+                          kind != FaultKind.IDLE_WITH_SLOW_CLOCK || features.contains(Feature.TIME))
+                  .filter(
+                      kind ->
+                          kind != FaultKind.RESTORED_LOGS || features.contains(Feature.DATABASES))
                   .toList();
           FaultKind kind = kinds.get(chance.below(kinds.size()));
           return Stream.of(new Strike(kind, chance.between(0, horizon / 2), 0, chance.nextLong()));
@@ -285,6 +289,28 @@ public final class Faults {
   /** These faults, for members that run with {@code NodeOptions.repair} on. */
   public Faults withRepair() {
     return with(mix.with(100, Feature.REPAIR));
+  }
+
+  /**
+   * These faults and a wider workload; off by default. Each seed adds about half of these while the
+   * clients run: late requests, clock jumps and, in a {@link ShardedSimulation}, repeated requests,
+   * backups and restores, recoveries from a lost quorum, hosts on the release of {@link
+   * ShardedSimulation#upgradeFrom}, and more shards of other sizes. A restore or a recovery takes a
+   * shard's history back, and the model follows it.
+   */
+  public Faults wide() {
+    // Leases state a bound on the drift of clocks, which a jump would break.
+    Function<SeededRandom, Set<Feature>> features =
+        chance -> focus.hasLeases() ? EnumSet.of(Feature.LEASES) : mix.draw(chance);
+    Plan more =
+        (chance, horizon) ->
+            FaultKind.all().stream()
+                .filter(kind -> !enabled.test(kind) && kind.widens(features.apply(chance)))
+                .filter(kind -> chance.fork("has " + kind).oneIn(2))
+                .flatMap(kind -> kind.strikes(chance, horizon));
+    return with(
+        enabled.or(kind -> kind.widens(Set.of())),
+        (chance, horizon) -> Stream.concat(plan.draw(chance, horizon), more.draw(chance, horizon)));
   }
 
   /** With the preset in every seed. It includes repair, which assumes that disks do not lie. */

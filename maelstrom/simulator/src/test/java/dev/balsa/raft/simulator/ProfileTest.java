@@ -16,11 +16,13 @@ class ProfileTest {
   private static final long MINUTE = 60_000_000_000L;
 
   private static Set<FaultKind> kinds(String profile) {
+    return kinds(Profile.named(profile).faults());
+  }
+
+  private static Set<FaultKind> kinds(Faults faults) {
     Set<FaultKind> kinds = EnumSet.noneOf(FaultKind.class);
     for (long seed = 1; seed <= 50; seed++) {
-      Profile.named(profile).faults().draw(SeededRandom.ofSeed(seed), MINUTE).stream()
-          .map(Strike::kind)
-          .forEach(kinds::add);
+      faults.draw(SeededRandom.ofSeed(seed), MINUTE).stream().map(Strike::kind).forEach(kinds::add);
     }
     return kinds;
   }
@@ -62,6 +64,26 @@ class ProfileTest {
         .isThrownBy(() -> Profile.named("N99"))
         .withMessageContaining("no profile N99")
         .withMessageContainingAll(Profile.all().stream().map(Profile::name).toArray(String[]::new));
+  }
+
+  @Test
+  void theWideWorkloadAddsItsKindsAndNoClockJumpToLeases() {
+    Faults narrow = Profile.named("shards").faults();
+    Set<FaultKind> added = kinds(narrow.wide());
+    added.removeAll(kinds(narrow));
+    assertThat(added)
+        .extracting(FaultKind::toString)
+        .containsExactlyInAnyOrder(
+            "backup-under-load",
+            "recovery-under-load",
+            "migration",
+            "older-release",
+            "late-requests",
+            "repeated-requests",
+            "many-shards",
+            "odd-sized-shard",
+            "clock-step");
+    assertThat(kinds(Profile.named("leases").faults().wide())).doesNotContain(FaultKind.CLOCK_STEP);
   }
 
   @Test

@@ -64,6 +64,8 @@ public enum Property {
   LIVENESS("Liveness"),
   /** Once all faults are healed every member comes to hold the same. */
   CONVERGENCE("Convergence"),
+  /** A drill changes what it is meant to change; otherwise its other checks prove nothing. */
+  FAULT_EFFECT("Fault Effect"),
   /** No member stops by itself, and no code throws. */
   NO_FAILURE("No Failure");
 

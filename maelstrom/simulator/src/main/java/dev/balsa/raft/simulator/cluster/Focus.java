@@ -57,7 +57,7 @@ public enum Focus {
     this.maxDownNanos = maxDownMillis * 1_000_000L;
   }
 
-  boolean hasLeases() {
+  public boolean hasLeases() {
     return this == LEASES || this == LEASES_BAD_CLOCKS;
   }
 

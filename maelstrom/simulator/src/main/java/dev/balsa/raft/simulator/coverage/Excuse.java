@@ -22,7 +22,6 @@ public enum Excuse {
   RESTORED_HOST_RESTARTED(
       "the simulator restarted a host that stopped after a restore or a forced recovery"),
   OUTDATED_REPLAY("an outdated host replayed a history that its shard had left"),
-  REPLACED_REPLAY("a replica applied entries of a history that a restore was replacing"),
   REPLACED_DATABASE("a restore set aside a database that had durable writes"),
   PLACEMENT_REWRITTEN("a shard gave up a replica after a restore or a forced recovery"),
   BETWEEN_FOUNDINGS("a replica was between two foundings during a recovery"),
@@ -32,6 +31,8 @@ public enum Excuse {
   REORDERED_WRITE("repair replaced a log after a power cut reordered its last write"),
   HUNG_FUTURES("requests outlasted their timeout on a member whose apply hung"),
   TIME_LAGS("the time lagged after a clock was set back"),
+  BOTH_CLOCKS_JUMPED("the time followed a leader or reader whose two clocks had jumped together"),
+  QUORUM_AHEAD("the time followed the wall clocks of a quorum that were ahead"),
   READ_PAST_DEADLINE("a read's time had passed a deadline whose onTime had not run"),
   STOPPED_AT_FAILURE("the simulator restarted a replica that an injected failure had stopped"),
   READY_AGAIN("a leader was ready twice in one term after an injected failure"),

@@ -26,12 +26,14 @@ public enum ShardEvent {
   RESTORE_DISK_ERROR,
   RESTORE_DELETED,
   RESTORE_LIVE,
+  MIGRATE,
   UPGRADE,
   ROLLBACK,
   EARLY_RAISE,
   RAISE,
   OLD_BINARY;
 
+  /** Whether only a drill or the wide workload has it. */
   public boolean needsDrill() {
     return compareTo(RECOVER) >= 0 && !needsUpgrade();
   }

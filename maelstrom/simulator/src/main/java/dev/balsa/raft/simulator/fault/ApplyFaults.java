@@ -54,7 +54,10 @@ public final class ApplyFaults {
       Machine member = Victims.often(world, chance);
       Map<Long, ObservedStateMachine<?>> machines = member.hosted().byGroup;
       List<RaftNode<?>> nodes =
-          member.nodes().stream().filter(node -> machines.containsKey(node.group())).toList();
+          member.nodes().stream()
+              .filter(node -> machines.containsKey(node.group()))
+              .filter(node -> !world.failingCommands(node.group()).isSuspended())
+              .toList();
       if (nodes.isEmpty()) {
         return null;
       }

@@ -125,9 +125,14 @@ public final class NetworkFaults {
   /** Messages get through where this says so, and nowhere else. */
   public static <M extends Machine> Runnable allow(
       Cluster<? extends M> world, BiPredicate<M, M> connects) {
+    return allow(world, world.members(), connects);
+  }
+
+  private static <M extends Machine> Runnable allow(
+      Cluster<?> world, List<? extends M> machines, BiPredicate<M, M> connects) {
     List<Runnable> mends = new ArrayList<>();
-    for (M one : world.members()) {
-      for (M other : world.members()) {
+    for (M one : machines) {
+      for (M other : machines) {
         if (!connects.test(one, other) && one != other) {
           world.network().cut(one.id(), other.id());
           mends.add(() -> world.mend(one.id(), other.id()));
@@ -140,9 +145,10 @@ public final class NetworkFaults {
     };
   }
 
-  /** The member hears nobody and is heard by nobody. */
+  /** Cuts all links of this machine, also if it or a peer is stopped now and starts later. */
   public static Runnable isolate(Cluster<?> world, Machine one) {
-    return allow(world, (from, to) -> from != one && to != one);
+    return NetworkFaults.<Machine>allow(
+        world, world.allMachines(), (from, to) -> from != one && to != one);
   }
 
   /** Nothing gets from one to the other. */

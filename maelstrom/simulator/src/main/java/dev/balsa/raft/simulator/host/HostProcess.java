@@ -7,6 +7,7 @@ import dev.balsa.raft.node.Agent;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.disk.ObservedLogEngine;
 import dev.balsa.raft.simulator.disk.Watch;
@@ -17,6 +18,7 @@ import dev.balsa.raft.trace.TraceEvent;
 import dev.balsa.raft.trace.TraceSink;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +51,11 @@ public final class HostProcess implements Turns.Member {
 
   /** By group, for its latest run. */
   private final Map<Long, LeaderCallbacks> leadership = new TreeMap<>();
+
+  private final Map<Agent, Spin> spins = new LinkedHashMap<>();
+
+  /** The events of its cores, without those that an idle one also has. */
+  private long coreEvents;
 
   private long polledAt;
   private @Nullable Program program;
@@ -110,6 +117,9 @@ public final class HostProcess implements Turns.Member {
           && cluster.setsLeases()) {
         machine.later(
             machine.chance().between(0, cluster.timeouts(2)), () -> setLeases(watch.group()));
+      }
+      if (!(event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut)) {
+        coreEvents++;
       }
       cluster.triggers().onTrace(machine.id(), watch, event);
       running.onTrace(watch, event);
@@ -221,6 +231,23 @@ public final class HostProcess implements Turns.Member {
   @Override
   public long nanosUntil(long clockNanos) {
     return machine.clock().worldNanosUntil(clockNanos);
+  }
+
+  @Override
+  public int run(Agent agent) {
+    // What the agent claims to have done is no progress: a spin may report work.
+    long before = cluster.trace().count() + coreEvents;
+    int done = agent.doWork();
+    boolean hasProgressed = cluster.trace().count() + coreEvents > before;
+    boolean isOverdue = done == 0 && agent.dueNanos() < machine.clock().nanos();
+    Spin spin = spins.computeIfAbsent(agent, any -> new Spin());
+    if (spin.onRun(cluster.scheduler().now(), hasProgressed, isOverdue)) {
+      cluster.violated(
+          Property.PROGRESS,
+          "the agent '%s' of m%s spins: it runs again and again without a message, an I/O or a change of a core"
+              .formatted(agent.name(), machine.id()));
+    }
+    return done;
   }
 
   @Override

@@ -31,6 +31,11 @@ public final class Turns {
     /** How long it takes until the member's clock shows this; at least 0. */
     long nanosUntil(long clockNanos);
 
+    /** Lets the agent work once; returns how much it did. */
+    default int run(Agent agent) {
+      return agent.doWork();
+    }
+
     /** The agent has turned; returns whether the member still runs. */
     boolean afterTurn();
   }
@@ -107,7 +112,7 @@ public final class Turns {
     do {
       wakeAt = NEVER;
       hasMore &= member.isWriting();
-      done = agent.doWork();
+      done = member.run(agent);
       if (!member.afterTurn()) {
         return;
       }

@@ -85,7 +85,7 @@ public enum FaultKind {
 
   // Clocks.
   CLOCK_DRIFT(seldom(), seconds(), ClockFaults::drift),
-  CLOCK_STEP(seldom(), moment(), ClockFaults::step),
+  CLOCK_STEP(seldom(), moment(), shards(ShardFaults::clockStep).or(ClockFaults::step)),
   CLOCK_FREEZE(seldom(), briefly(), ClockFaults::freeze),
 
   // Disks.
@@ -197,6 +197,14 @@ public enum FaultKind {
   ODD_SIZED_SHARD(soon(), seconds(), shards(ShardFaults::oddSizedShard)),
   AMBUSH(soon(), seconds(), Ambush::begin),
 
+  // For the wide workload.
+  BACKUP_UNDER_LOAD(soon(), moment(), shards(ShardFaults::backup)),
+  RECOVERY_UNDER_LOAD(soon(), moment(), shards(ShardFaults::recovery)),
+  MIGRATION(soon(), moment(), shards(ShardFaults::migration)),
+  OLDER_RELEASE(soon(), briefly(), shards(ShardFaults::olderRelease)),
+  REPEATED_REQUESTS(soon(), seconds(), shards(ShardFaults::repeatedRequests)),
+  MANY_SHARDS(seldom(), briefly(), shards(ShardFaults::manyShards)),
+
   // Scenarios with bounds of their own.
   FORWARDED_TWICE(soon(), seconds(), story(AimedStories::new, AimedStories::forwardedTwice)),
   RETRIED_READS(soon(), tenSeconds(), settled(AimedStories::new, AimedStories::retriedReads)),
@@ -249,7 +257,7 @@ public enum FaultKind {
   CATALOG_FOUNDED_TWICE(soon(), moment(), problem(ProblemDrills::foundTwice)),
   SERVING_OLD_COPY(soon(), moment(), problem(ProblemDrills::serveOldCopy)),
   RESTORED_MAJORITY(soon(), moment(), problem(ProblemDrills::restoreMajority)),
-  RESTORED_LOGS(soon(), moment(), problem(ProblemDrills::restoreOlderLogs)),
+  RESTORED_LOGS(soon(), moment(), ProblemDrills.databaseProblem(ProblemDrills::restoreOlderLogs)),
   HALTED_GROUP(soon(), moment(), problem(ProblemDrills::haltGroup)),
   HALTED_REPLICA(soon(), moment(), problem(ProblemDrills::haltReplica)),
   STOPPED_REPLICA(soon(), moment(), problem(ProblemDrills::stopReplica)),
@@ -259,8 +267,8 @@ public enum FaultKind {
   BLOCKED_MOVE(soon(), moment(), problem(ProblemDrills::blockMove)),
   REMOVED_RUNNING_HOST(soon(), moment(), problem(ProblemDrills::removeRunningHost)),
   FILLED_SESSION_TABLE(soon(), moment(), problem(ProblemDrills::fillSessionTable)),
-  EDITED_REPLICA(soon(), moment(), problem(ProblemDrills::editReplica)),
-  REFUSED_MIGRATION(soon(), moment(), problem(ProblemDrills::refuseMigration)),
+  EDITED_REPLICA(soon(), moment(), ProblemDrills.builtInProblem(ProblemDrills::editReplica)),
+  REFUSED_MIGRATION(soon(), moment(), ProblemDrills.builtInProblem(ProblemDrills::refuseMigration)),
   REMOVED_HOSTS_RETURN(soon(), moment(), problem(ProblemDrills::returnRemovedHosts));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
@@ -399,6 +407,15 @@ public enum FaultKind {
           isRepaired()
               ? repairs
               : !isToldAlone() || (compareTo(GRACEFUL_CLOSE) >= 0 && compareTo(AMBUSH) <= 0);
+    };
+  }
+
+  /** Whether the wide workload adds it to a seed with these features. */
+  public boolean widens(Set<Feature> features) {
+    return switch (this) {
+      case LATE_REQUESTS, ODD_SIZED_SHARD -> true;
+      case CLOCK_STEP -> mixesWith(features);
+      default -> compareTo(BACKUP_UNDER_LOAD) >= 0 && compareTo(MANY_SHARDS) <= 0;
     };
   }
 

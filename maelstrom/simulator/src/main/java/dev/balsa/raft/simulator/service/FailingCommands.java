@@ -39,6 +39,28 @@ public final class FailingCommands {
 
   private byte[] lastEntry = {};
 
+  private boolean isSuspended;
+
+  /** Whether no command has been made to fail. */
+  public boolean isEmpty() {
+    return byIndex.isEmpty() && next.isEmpty();
+  }
+
+  /** Whether none may be made to fail, because the group's history is being taken back. */
+  public boolean isSuspended() {
+    return isSuspended;
+  }
+
+  public void suspend() {
+    isSuspended = true;
+  }
+
+  /** The last command may no longer be in the group's history. */
+  public void resume() {
+    isSuspended = false;
+    lastEntry = new byte[0];
+  }
+
   /** The next command that no replica has run fails on all. */
   public Command failNext() {
     Command command = new Command();
@@ -55,7 +77,7 @@ public final class FailingCommands {
 
   /** The last command fails from now on, as after a bad deploy; null if there is none. */
   public @Nullable Command failLast() {
-    if (lastIndex == 0 || contains(lastIndex)) {
+    if (lastEntry.length == 0 || contains(lastIndex)) {
       return null;
     }
     Command command = new Command();

@@ -5,6 +5,7 @@ import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** A built-in machine into which a drill can put the mistakes of an application. */
@@ -14,6 +15,9 @@ public interface Flawed {
 
   /** None by default. */
   final class Flaws {
+    /** From this version on, each has a migration that changes the state. */
+    public static final int FIRST_CHANGE = 3;
+
     private static final String BAD_SQL = "ADD A CONSTRAINT THAT THE ROWS VIOLATE";
 
     /** Whether the state has a row that only a state check reads. */
@@ -21,16 +25,25 @@ public interface Flawed {
 
     public List<Migration> migrations = List.of();
 
-    /** Gives a machine that has not started a migration, and support for its version. */
+    /** Gives a machine that has not started one more migration, and support for its version. */
     public void migrateTo(int version, boolean isRefused) {
-      migrations = List.of(Migration.sql(version, isRefused ? BAD_SQL : "CHANGE NOTHING"));
+      migrations =
+          Stream.concat(
+                  migrations.stream().filter(each -> each.version() < version),
+                  Stream.of(Migration.sql(version, isRefused ? BAD_SQL : "MIGRATE")))
+              .toList();
     }
 
-    public static void run(List<Migration> logged, Migration.Action commit) throws Exception {
+    public int supportedVersion(int withoutMigrations) {
+      return migrations.stream().mapToInt(Migration::version).max().orElse(withoutMigrations);
+    }
+
+    /** Refuses a raise as its SQL would; otherwise returns how many of them change the state. */
+    public static long run(List<Migration> logged) {
       if (logged.stream().anyMatch(each -> each.statements().contains(BAD_SQL))) {
         throw RejectedException.of("CONSTRAINT_VIOLATED", "the rows violate the constraint");
       }
-      commit.run();
+      return logged.stream().filter(each -> each.version() >= FIRST_CHANGE).count();
     }
   }
 }

@@ -67,6 +67,7 @@ final class Advice {
             () -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
     operator.require(
         Property.RECOVERABILITY, isNamed, "no " + kind + " in " + world.diagnose().problems());
+    operator.hasCheckedEffect = true;
     world.events.merge("problem-" + kind, 1L, Long::sum);
   }
 
@@ -204,18 +205,20 @@ final class Advice {
   }
 
   private void recover(long group, long source) {
-    world.groups().allowRecoveries();
     operator.briefly(
-        () ->
-            operator.count(
-                ShardEvent.RECOVER,
-                group,
-                shards ->
-                    shards.planRecovery(group, source).thenCompose(plan -> confirm(shards, plan))));
+        () -> operator.count(ShardEvent.RECOVER, group, recovery(world, group, source)));
+  }
+
+  /** Plans a recovery from this host, or from the furthest if 0, and carries it out. */
+  static AdminClient.Action recovery(Deployment<?> world, long group, long source) {
+    world.groups().allowRecoveries();
+    return shards ->
+        shards.planRecovery(group, source).thenCompose(plan -> confirm(world, shards, plan));
   }
 
   /** The operator confirms only that hosts are stopped which are. */
-  private CompletableFuture<?> confirm(Shards<?, ?, ?> shards, RecoveryPlan plan) {
+  private static CompletableFuture<?> confirm(
+      Deployment<?> world, Shards<?, ?, ?> shards, RecoveryPlan plan) {
     world.note("plan", plan.source(), plan.toString());
     return plan.unreachable().stream().allMatch(host -> world.member(host).hasStopped())
         ? shards.recover(plan)

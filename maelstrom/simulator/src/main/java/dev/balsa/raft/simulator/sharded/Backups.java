@@ -4,7 +4,6 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.backup.GroupImage;
-import dev.balsa.raft.backup.RestoreOptions;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RaftHost;
@@ -102,10 +101,18 @@ final class Backups {
     operator.require(operator.await(() -> world.clients.isIdle()), "calls do not end");
   }
 
+  /** Adds the group's part to the list. */
+  static AdminClient.Action capture(long group, List<byte[]> parts) {
+    return shards ->
+        shards
+            .capture(group)
+            .thenAccept(image -> parts.add(bytesOf(image)))
+            .exceptionallyCompose(e -> CompletableFuture.failedFuture(asUnknown(e)));
+  }
+
   private void add(BackupWriter writer, long group) throws IOException {
     List<byte[]> parts = new ArrayList<>();
-    AdminClient.Action capture =
-        shards -> shards.capture(group).thenAccept(image -> parts.add(bytesOf(image)));
+    AdminClient.Action capture = capture(group, parts);
     // A part that is returned in spite of the error is used, and must be whole.
     if (group != Shards.CATALOG_GROUP && errors.oneIn(2)) {
       List<Member> replicas = world.placements.of(group).members();
@@ -187,74 +194,10 @@ final class Backups {
             });
   }
 
-  /** Restores a healthy shard under faults: while it is live, or after deleting it. */
-  void restoreHealthyShard(long shard) {
-    Backup from = backup;
-    ShardInfo before = operator.info(shard).orElse(null);
-    if (from == null
-        || before == null
-        || !world.placements.of(Shards.CATALOG_GROUP).keepsOrigin()) {
-      return;
-    }
-    boolean deletes = errors.oneIn(2);
-    if (deletes) {
-      delete(shard);
-    }
-    world
-        .checker(shard)
-        .onReplacing(
-            Objects.requireNonNull(indexes.get(shard)), world.placements.of(shard).founding());
-    setBack(shard);
-    Server<?> host = world.member(Deployment.pick(before.replicas(), errors));
-    host.databases.beginRestore(shard);
-    RestoreOptions options = RestoreOptions.DEFAULTS.replacing();
-    AdminClient.Action restore = shards -> shards.restore(shard, from, Set.of(), options);
-    Runnable calm = operator.beginFaults();
-    boolean isDone =
-        operator.callOn(host, "restore " + shard, restore) == DrillOperator.Outcome.DONE;
-    calm.run();
-    operator.require(
-        Property.RECOVERABILITY,
-        isDone
-            || operator.await(
-                () ->
-                    operator.callOn(host, "restore " + shard, restore)
-                        == DrillOperator.Outcome.DONE),
-        "shard " + shard + " cannot be restored: " + world.admin.lastFailure);
-    host.databases.endRestore(shard);
-    world.count(deletes ? ShardEvent.RESTORE_DELETED : ShardEvent.RESTORE_LIVE, host.id());
-    operator.require(
-        Property.RECOVERABILITY,
-        operator.await(
-            () -> world.placements.of(shard).voters().size() == before.replicas().size()),
-        "shard " + shard + " does not get its replicas back");
-    operator.use(shard);
-    operator.require(operator.await(() -> world.clients.isIdle()), "calls do not end");
-  }
-
-  private void delete(long shard) {
-    world.placements.doomed.add(shard);
-    operator.insist(ShardEvent.DELETE, shard, shards -> shards.delete(shard));
-    operator.require(
-        operator.await(
-            () ->
-                world.members().stream()
-                    .allMatch(
-                        host ->
-                            host.isUp()
-                                && !Objects.requireNonNull(host.program())
-                                    .host()
-                                    .storedGroups()
-                                    .contains(shard))),
-        "the replicas of shard " + shard + " are not deleted");
-    world.passMillis(1_000);
-    world.placements.doomed.remove(shard);
-  }
-
   private void setBack(long shard) {
     world.groups().allowRecoveries();
     world.placements.allow(shard, 1);
-    world.checker(shard).onRecoveredFrom(Objects.requireNonNull(indexes.get(shard)));
+    world.checker(shard).rewindTo(Objects.requireNonNull(indexes.get(shard)));
   }
 
   /** Stops all hosts, and founds a new cluster on these, with new volumes. */

@@ -19,7 +19,7 @@ final class ClientCall {
   final long startMillis;
 
   /** The highest index that any client had seen of the shard at the start. */
-  final long seenIndex;
+  long seenIndex;
 
   final boolean mayTimeLag;
 
@@ -36,6 +36,12 @@ final class ClientCall {
     this.startMillis = world.trueMillis();
     this.seenIndex = world.checker(shard).seenIndex;
     this.mayTimeLag = world.mayTimeLag;
+  }
+
+  /** Its shard has given up the entries after this one. A key that it now lacks runs again. */
+  void rewindTo(long kept) {
+    index = index > kept ? 0 : index;
+    seenIndex = Math.min(seenIndex, kept);
   }
 
   /** The call whose key is in this log entry; null for the library's own entries. */

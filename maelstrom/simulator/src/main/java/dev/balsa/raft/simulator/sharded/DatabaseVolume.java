@@ -43,17 +43,13 @@ final class DatabaseVolume {
     schemas.remove(shard);
   }
 
-  /** Until {@link #endRestore}, a restore may set this shard's database aside. */
+  /** From now on, a restore may set this shard's database aside. */
   void beginRestore(long shard) {
     int number = 1;
     while (Files.exists(path.resolve("lost-" + number + "-group-" + shard))) {
       number++;
     }
     nextSetAside.put(shard, path.resolve("lost-" + number + "-group-" + shard));
-  }
-
-  void endRestore(long shard) {
-    nextSetAside.remove(shard);
   }
 
   /** What its database has made durable. That goes with the files if a restore sets them aside. */

@@ -15,7 +15,9 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +59,9 @@ final class DeletionChecker {
   /** By host: the last entry that its replica knows to be committed. */
   private final Map<Long, Node> heads = new TreeMap<>();
 
+  /** The hosts whose replica the operator has asked to discard. */
+  private final Set<Long> discarding = new TreeSet<>();
+
   /** {@code isCommand} distinguishes a client's entries from the library's own. */
   DeletionChecker(Verdict verdict, long shard, Predicate<Entry> isCommand) {
     this.verdict = verdict;
@@ -67,6 +72,11 @@ final class DeletionChecker {
   /** The host's log may be another one than before. */
   void forget(long host) {
     heads.remove(host);
+  }
+
+  /** The next deletion on this host needs no proof. */
+  void onDiscarding(long host) {
+    discarding.add(host);
   }
 
   /** The entries of this log are committed up to {@code commit}. */
@@ -105,7 +115,7 @@ final class DeletionChecker {
     while (last != null && !last.isCommand) {
       last = last.parent;
     }
-    if (last != null && !goesOnWithout(last, host)) {
+    if (!discarding.remove(host) && last != null && !goesOnWithout(last, host)) {
       verdict.violated(
           Property.DELETION,
           "host %s deletes its replica of shard %s, but no history that has its command at index %s has gone on without it"

@@ -19,6 +19,7 @@ import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.service.DatabaseFiles;
+import dev.balsa.raft.simulator.service.Flawed;
 import dev.balsa.raft.simulator.service.TemporaryDirectory;
 import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -52,8 +53,16 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   final PlacementWorkload operator = new PlacementWorkload(this, admin);
   final ResizeWorkload resizes = new ResizeWorkload(this);
   final ShardCallers<R> clients = new ShardCallers<>(this);
+  final VersionWorkload<R> versions;
+
+  /** Whether its machine is a built-in one, to which migrations and mistakes can be added. */
+  final boolean isBuiltIn;
+
   final int firstVersion;
   int lastVersion;
+
+  /** The shard that the workload is recovering or restoring, or 0. */
+  long rewinding;
 
   /** A slow clock and an unreachable voter together leave no quorum that knows the time. */
   boolean mayTimeLag;
@@ -92,6 +101,8 @@ public final class Deployment<R> extends Cluster<Server<R>> {
     use(Feature.SHARDS);
     useFeaturesOf(probe);
     Release.close(probe);
+    this.isBuiltIn = probe instanceof Flawed;
+    this.versions = new VersionWorkload<>(this, first);
     this.firstVersion = first.version();
     this.lastVersion = last.version();
     this.specification = specification;
@@ -142,27 +153,56 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   public boolean canSpare(long member) {
     return repairs()
         && !resizes.isShrinking
+        && rewinding == 0
         && placements.of(Shards.CATALOG_GROUP).isBound()
         && members().stream().allMatch(server -> server.id() == member || isWhole(server))
         && placements.all().stream().allMatch(members -> survives(members, member));
   }
 
+  /**
+   * Whether a recovery or a restore of this shard may begin. One at a time, and none on top of
+   * another loss. Failing commands are tracked by index, so in one history only.
+   */
+  boolean mayRewind(long shard) {
+    return rewinding == 0
+        && failingCommands(shard).isEmpty()
+        && !resizes.isResizing
+        && allMachines().stream().noneMatch(this::hasLosses)
+        && placements.all().stream().allMatch(this::isOnPresentDisks);
+  }
+
+  void beginRewind(long shard) {
+    rewinding = shard;
+    failingCommands(shard).suspend();
+  }
+
+  void endRewind() {
+    failingCommands(rewinding).resume();
+    rewinding = 0;
+  }
+
   /** Whether no host has lost anything that it has yet to get back. */
   boolean isWhole() {
     return members().stream().allMatch(this::isWhole)
-        && placements.all().stream()
-            .flatMap(members -> members.members().stream())
-            .allMatch(
-                each -> each.memberId().incarnation() == member(each.id()).disk().incarnation());
+        && placements.all().stream().allMatch(this::isOnPresentDisks);
+  }
+
+  private boolean isOnPresentDisks(Membership members) {
+    return members.members().stream()
+        .allMatch(each -> each.memberId().incarnation() == member(each.id()).disk().incarnation());
+  }
+
+  private boolean hasLosses(Server<R> server) {
+    server.disk().noticeRepair();
+    return server.disk().isDoubtful()
+        || server.isOutdated
+        || !server.databases.behind.isEmpty()
+        || server.hosted().isReplacing;
   }
 
   private boolean isWhole(Server<R> server) {
-    server.disk().noticeRepair();
-    return server.isUp()
-        && !server.disk().isDoubtful()
-        && !server.isOutdated
-        && server.databases.behind.isEmpty()
-        && !server.hosted().isReplacing
+    return !hasLosses(server)
+        && server.isUp()
         && server.host().repairs().isEmpty()
         && server.host().storedGroups().stream()
             .allMatch(group -> !placements.of(group).members().isEmpty());
@@ -222,7 +262,7 @@ public final class Deployment<R> extends Cluster<Server<R>> {
   }
 
   /**
-   * How far the replicated time may be from the true time: a leader passes its clock's error on.
+   * How far the replicated time may be from the true time: a leader passes its clock's drift on.
    */
   long toleranceMillis() {
     return TOLERANCE_MILLIS

@@ -8,6 +8,7 @@ import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.shard.UnexpectedReplica;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
+import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.host.Figures;
 import dev.balsa.raft.simulator.time.SeededRandom;
@@ -34,6 +35,10 @@ final class DrillOperator {
 
   private final Deployment<?> world;
   private final SeededRandom random;
+
+  /** Whether the drill has checked that its fault changed something. */
+  boolean hasCheckedEffect;
+
   private long patienceMillis = PATIENCE_MILLIS;
 
   DrillOperator(Deployment<?> world, SeededRandom random) {
@@ -88,6 +93,23 @@ final class DrillOperator {
 
   void require(Property property, List<String> problems) {
     require(property, problems.isEmpty(), String.join("; ", problems));
+  }
+
+  /** Requires that the drill's fault has changed what it was meant to change. */
+  void requireEffect(boolean holds, String otherwise) {
+    hasCheckedEffect = true;
+    require(Property.FAULT_EFFECT, holds, "the drill has no effect: " + otherwise);
+  }
+
+  /** Cuts all links of the host, which may be stopped. Returns what reconnects it. */
+  Runnable cutOff(Server<?> host) {
+    Runnable reconnect = NetworkFaults.isolate(world, host);
+    requireEffect(
+        world.allMachines().stream()
+            .noneMatch(
+                other -> !other.equals(host) && world.network().isConnected(host.id(), other.id())),
+        "host " + host.id() + " is not cut off");
+    return reconnect;
   }
 
   /** Requires that the check, which lets time pass, comes to find no problem. */
@@ -249,6 +271,28 @@ final class DrillOperator {
     for (int i = 0; i < 5; i++) {
       require(serves(shard), "shard " + shard + " does not serve");
     }
+  }
+
+  /** Clients call the shard until the condition holds. */
+  void callUntil(long shard, BooleanSupplier condition) {
+    boolean[] isOpen = {false};
+    await(
+        () -> {
+          if (!isOpen[0]) {
+            isOpen[0] = true;
+            world.clients.call(shard, () -> isOpen[0] = false);
+          }
+          return condition.getAsBoolean();
+        });
+  }
+
+  /** Some commands, which all replicas store and know to be committed. */
+  void write(long shard) {
+    int earlier = world.calls.size();
+    callUntil(
+        shard,
+        () -> world.calls.stream().skip(earlier).filter(call -> call.index != 0).count() > 2);
+    world.passMillis(500);
   }
 
   /** Moves one of the shard's replicas to a host that has none. */

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.simulator.check.Property;
@@ -10,7 +11,6 @@ import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.SimulatedDisk;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.Fault;
-import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Cluster;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.service.FileImage;
@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -68,14 +69,20 @@ public final class Drills {
 
   /** These steps, and then the {@link Remedies}; no fault if another drill has ended the run. */
   public static Fault drill(Consumer<Drills> steps) {
+    return drill(world -> true, steps);
+  }
+
+  /** The same; no fault either in a cluster that lacks what the steps need. */
+  static Fault drill(Predicate<Deployment<?>> isPossible, Consumer<Drills> steps) {
     return (cluster, random) -> {
-      if (!(cluster instanceof Deployment<?> world) || world.isDrill) {
+      if (!(cluster instanceof Deployment<?> world) || world.isDrill || !isPossible.test(world)) {
         return null;
       }
       DrillOperator operator = new DrillOperator(world, random);
       if (operator.takeOver()) {
         Drills drills = new Drills(world, operator, random);
         steps.accept(drills);
+        operator.requireEffect(operator.hasCheckedEffect, "it checks none");
         new Remedies(world, operator, drills.advice).apply(drills);
       }
       return Fault.BY_ITSELF;
@@ -171,7 +178,7 @@ public final class Drills {
                 touched.add(group);
               }
             });
-
+    operator.requireEffect(!touched.isEmpty(), "no log has grown between the snapshots");
     rewriteHistory();
     world.operator.live.forEach(id -> world.checker(id).onRestoredTo(indexes.getOrDefault(id, 0L)));
     hosts.forEach(Server::retire);
@@ -201,8 +208,13 @@ public final class Drills {
     long shard = Deployment.pick(world.operator.live, random);
     switch (random.below(3)) {
       case 0 -> operator.createAndUse(operator.anyHosts(Deployment.REPLICAS));
-      case 1 -> operator.info(shard).ifPresent(operator::moveAny);
-      default -> operator.use(shard);
+      case 1 -> {
+        if (operator.info(shard).map(operator::moveAny).orElse(null)
+            != DrillOperator.Outcome.DONE) {
+          operator.write(shard);
+        }
+      }
+      default -> operator.write(shard);
     }
   }
 
@@ -224,6 +236,7 @@ public final class Drills {
     rewriteHistory();
     hosts.forEach(Server::retire);
     source.mount(log, databases);
+    operator.requireEffect(source.hasEntriesOf(shard), "the restored host lacks its old replica");
     world.checker(shard).outdatedHost = source.id();
     for (long starts = random.between(1, 8); starts > 0; starts--) {
       source.retire();
@@ -242,12 +255,13 @@ public final class Drills {
   public void loseQuorum() {
     List<Server<?>> hosts = operator.anyHosts(Deployment.REPLICAS);
     long shard = operator.createAndUse(hosts);
-    Runnable reconnect = NetworkFaults.isolate(world, hosts.get(2));
+    Runnable reconnect = operator.cutOff(hosts.get(2));
     if (random.oneIn(2)) {
       operator.use(shard);
     }
     List<Server<?>> lost = hosts.subList(0, 2);
     onLost(lost);
+    requireTouched(shard);
     lost.get(0).retire();
     loseHostOrDisks(lost.get(1));
     reconnect.run();
@@ -256,11 +270,14 @@ public final class Drills {
         () -> {
           advice.expect(ProblemKind.TOO_FEW_REPLICAS);
           if (returns) {
-            touched.forEach(group -> world.checker(group).outdatedHost = lost.get(0).id());
             lost.get(0).switchOn();
             advice.expect(ProblemKind.UNEXPECTED_REPLICA);
           }
         };
+  }
+
+  private void requireTouched(long shard) {
+    operator.requireEffect(touched.contains(shard), "shard " + shard + " keeps its quorum");
   }
 
   private void loseHostOrDisks(Server<?> host) {
@@ -290,6 +307,8 @@ public final class Drills {
             : world.placements.of(shard).contains(target))) {
       world.pass(Deployment.MILLI / 10);
     }
+    operator.requireEffect(
+        world.placements.of(shard).contains(target), "the move has not added its target");
     onLost(hosts.subList(1, 2));
     loseHostOrDisks(hosts.get(1));
     // Its promotion may have been appended.
@@ -332,16 +351,25 @@ public final class Drills {
     List<Server<?>> hosts = operator.anyHosts(random.between(1, 3));
     operator.createAndUse(hosts);
     List<Server<?>> unmounted = hosts.subList(0, hosts.size() / 2 + 1);
+    List<Long> own = incarnationsOf(unmounted);
     List<Runnable> returns = unmounted.stream().map(Server::unmount).toList();
     world.passMillis(random.between(4_000, 8_000));
+    operator.requireEffect(
+        incarnationsOf(unmounted).stream().noneMatch(other -> other == 0 || own.contains(other)),
+        "a host has not started on empty volumes");
     returns.forEach(Runnable::run);
+  }
+
+  private static List<Long> incarnationsOf(List<Server<?>> hosts) {
+    return hosts.stream().map(host -> host.disk().incarnation()).toList();
   }
 
   /** A host of a shard with one or two replicas gets new disks. */
   public void replaceDiskUnderSmallShard() {
     List<Server<?>> hosts = operator.anyHosts(random.between(1, 2));
-    operator.createAndUse(hosts);
+    long shard = operator.createAndUse(hosts);
     onLost(hosts.subList(0, 1));
+    requireTouched(shard);
     var unused = hosts.get(0).unmount();
   }
 
@@ -351,9 +379,8 @@ public final class Drills {
     if (hosts.stream().allMatch(host -> host.id() <= Deployment.REPLICAS)) {
       hosts = hosts.subList(0, 1);
     }
-    long shard = operator.createAndUse(hosts);
+    operator.createAndUse(hosts);
     backups.take();
-    backups.restoreHealthyShard(shard);
     onLost(hosts);
     for (Server<?> host : hosts) {
       var unused = host.unmount();
@@ -369,6 +396,12 @@ public final class Drills {
       backups.restoreCluster(
           operator.anyHosts(random.between(Deployment.REPLICAS, Deployment.HOSTS)));
     }
+    operator.requireEffect(
+        operator.await(
+            () ->
+                Founding.generationOf(world.placements.of(Shards.CATALOG_GROUP).founding().index())
+                    > 0),
+        "the catalog has no new founding");
   }
 
   /** A shard is created on a host that has just died for good. That succeeds or is refused. */
@@ -380,6 +413,7 @@ public final class Drills {
     hosts.get(0).retire();
     DrillOperator.Outcome outcome =
         operator.call("create " + shard, shards -> shards.create(shard, ids));
+    operator.requireEffect(!hosts.get(0).isRunning(), "the dead host runs");
     operator.require(
         Property.RECOVERABILITY,
         outcome != DrillOperator.Outcome.PENDING,
@@ -398,12 +432,18 @@ public final class Drills {
     long shard = operator.createAndUse(hosts);
     hosts.get(0).clock().setWallError(-Duration.ofHours(1).toMillis());
     world.passMillis(random.between(10_000, 30_000));
-    for (Server<?> host : hosts) {
-      if (host.nodes().stream()
-          .anyMatch(node -> node.group() == shard && node.status().role() == RoleType.LEADER)) {
-        host.retire();
-        world.after(random.between(1_000, 3_000), host::switchOn);
-      }
+    List<Server<?>> leaders =
+        hosts.stream()
+            .filter(
+                host ->
+                    host.node(shard)
+                        .filter(node -> node.status().role() == RoleType.LEADER)
+                        .isPresent())
+            .toList();
+    operator.requireEffect(!leaders.isEmpty(), "shard " + shard + " has no leader to lose");
+    for (Server<?> host : leaders) {
+      host.retire();
+      world.after(random.between(1_000, 3_000), host::switchOn);
     }
     operator.use(shard);
     operator.await(() -> hosts.stream().allMatch(Server::isUp));

@@ -48,6 +48,14 @@ final class PlacementChecker {
     return committed.getOrDefault(group, Membership.NONE);
   }
 
+  /** Whether the shard has the usual number of voters, and no other member. */
+  boolean isSettled(long shard) {
+    Membership members = of(shard);
+    return !members.isJoint()
+        && members.learners().size() == 0
+        && members.voters().size() == Deployment.REPLICAS;
+  }
+
   /** The configurations of the catalog, and of the shards that are not being deleted. */
   List<Membership> all() {
     return committed.keySet().stream()

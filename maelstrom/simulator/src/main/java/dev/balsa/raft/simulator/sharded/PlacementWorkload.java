@@ -36,6 +36,7 @@ final class PlacementWorkload {
   private final SeededRandom random;
   private long lastShard;
   private boolean isStopped;
+  private boolean hasLeft;
 
   PlacementWorkload(Deployment<?> world, AdminClient admin) {
     this.world = world;
@@ -134,10 +135,15 @@ final class PlacementWorkload {
                 this::retireWhenRemoved));
   }
 
+  boolean isRemoved(long host) {
+    return host == leaving && hasLeft;
+  }
+
   private void retireWhenRemoved() {
     if (world.placements.of(Shards.CATALOG_GROUP).contains(leaving)) {
       admin.after(100, "the removal of host " + leaving, this::retireWhenRemoved);
     } else {
+      hasLeft = true;
       world.member(leaving).retire();
     }
   }
@@ -158,17 +164,24 @@ final class PlacementWorkload {
     if (random.oneIn(12)) {
       create(++lastShard, drawHosts(Deployment.HOSTS));
     } else if (random.oneIn(20)
-        && live.stream()
-                .filter(id -> id != shard && !world.placements.sizes.containsKey(id))
-                .count()
-            > 0) {
-      live.remove(Long.valueOf(shard));
-      world.placements.doomed.add(shard);
-      admin.insist(ShardEvent.DELETE, shard, shards -> shards.delete(shard), () -> {});
+        && shard != world.rewinding
+        && lasting().stream().anyMatch(id -> id != shard)) {
+      delete(shard, () -> {});
     } else {
       move(ShardEvent.MOVE, shard, drawHost(shard, true), drawHost(shard, false));
     }
     world.after(random.logUniform(16, 2_000), this::loop);
+  }
+
+  /** The live shards that were not created for the time of a fault; at least one. */
+  List<Long> lasting() {
+    return live.stream().filter(id -> !world.placements.sizes.containsKey(id)).toList();
+  }
+
+  void delete(long shard, Runnable next) {
+    live.remove(Long.valueOf(shard));
+    world.placements.doomed.add(shard);
+    admin.insist(ShardEvent.DELETE, shard, shards -> shards.delete(shard), next);
   }
 
   /** A shard id that has not been used, for so many replicas. */
@@ -178,18 +191,20 @@ final class PlacementWorkload {
   }
 
   /**
-   * Creates a shard with 1 to 5 replicas. Returns what deletes it, since one that is on every host
-   * cannot be drained.
+   * Creates so many shards on the same one to five hosts. Returns what deletes them, since one that
+   * is on every host cannot be drained.
    */
-  Runnable createOddSized(SeededRandom own) {
+  Runnable createForAWhile(long count, SeededRandom own) {
     List<Server<?>> candidates = Victims.<Server<?>>shuffled(world, own);
-    Set<Long> hosts = new TreeSet<>();
-    candidates.stream()
-        .limit(own.between(1, Deployment.HOSTS))
-        .forEach(server -> hosts.add(server.id()));
-    long id = newShard(hosts.size());
-    create(id, hosts);
-    return () -> deleteIfCreated(id);
+    Set<Long> hosts =
+        DrillOperator.idsOf(candidates.stream().limit(own.between(1, Deployment.HOSTS)).toList());
+    List<Long> ids = new ArrayList<>();
+    while (ids.size() < count) {
+      long id = newShard(hosts.size());
+      create(id, hosts);
+      ids.add(id);
+    }
+    return () -> ids.forEach(this::deleteIfCreated);
   }
 
   private void create(long id, Set<Long> hosts) {

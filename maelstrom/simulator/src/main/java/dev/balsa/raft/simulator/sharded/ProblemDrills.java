@@ -5,13 +5,11 @@ import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.SessionLimits;
-import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.coverage.Excuse;
 import dev.balsa.raft.simulator.coverage.ShardEvent;
 import dev.balsa.raft.simulator.disk.Volume;
 import dev.balsa.raft.simulator.fault.Fault;
-import dev.balsa.raft.simulator.fault.NetworkFaults;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.host.Machine;
 import dev.balsa.raft.simulator.service.FailingCommands;
@@ -21,8 +19,9 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -52,37 +51,35 @@ public final class ProblemDrills {
   }
 
   public static Fault problem(Consumer<ProblemDrills> steps) {
+    return problem(world -> true, steps);
+  }
+
+  private static Fault problem(Predicate<Deployment<?>> isPossible, Consumer<ProblemDrills> steps) {
     return Drills.drill(
+        isPossible,
         drills -> {
           ProblemDrills prepared = new ProblemDrills(drills);
-          if (prepared.shard != 0 && drills.world.verdict().violation() == null) {
+          drills.operator.require(
+              Property.RECOVERABILITY, prepared.shard != 0, "no shard can be created");
+          if (drills.world.verdict().violation() == null) {
             steps.accept(prepared);
           }
         });
   }
 
-  /** Clients call the shard until the condition holds. */
-  private void callUntil(BooleanSupplier condition) {
-    boolean[] isOpen = {false};
-    operator.await(
-        () -> {
-          if (!isOpen[0]) {
-            isOpen[0] = true;
-            world.clients.call(shard, () -> isOpen[0] = false);
-          }
-          return condition.getAsBoolean();
-        });
+  /** A drill for a service with databases. */
+  public static Fault databaseProblem(Consumer<ProblemDrills> steps) {
+    return problem(world -> world.has(Feature.DATABASES), steps);
   }
 
-  /** Some commands, which all replicas store and know to be committed. */
-  private void write() {
-    int earlier = world.calls.size();
-    callUntil(() -> world.calls.stream().skip(earlier).filter(call -> call.index != 0).count() > 2);
-    world.passMillis(500);
+  /** A drill that puts a mistake into a built-in service. */
+  public static Fault builtInProblem(Consumer<ProblemDrills> steps) {
+    return problem(world -> world.isBuiltIn, steps);
   }
 
   private void expectUnderLoad(ProblemKind kind) {
-    callUntil(() -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
+    operator.callUntil(
+        shard, () -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
     advice.expect(kind);
   }
 
@@ -109,7 +106,7 @@ public final class ProblemDrills {
 
   public void isolateHost() {
     drills.onPaused(List.of(victim));
-    advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
+    advice.effects.put(Action.CONNECT_HOSTS, operator.cutOff(victim));
     advice.expect(ProblemKind.HOST_UNREACHABLE);
   }
 
@@ -187,7 +184,7 @@ public final class ProblemDrills {
     drills.rewriteHistory();
     drills.onPaused(List.of(victim));
     world.checker(moved).outdatedHost = victim.id();
-    advice.effects.put(Action.CONNECT_HOSTS, NetworkFaults.isolate(world, victim));
+    advice.effects.put(Action.CONNECT_HOSTS, operator.cutOff(victim));
     restore.run();
     advice.expect(ProblemKind.SUPERSEDED_REPLICA);
   }
@@ -197,7 +194,7 @@ public final class ProblemDrills {
    */
   public void restoreMajority() {
     List<Runnable> restores = hosts.subList(0, 2).stream().map(this::copyOf).toList();
-    drills.restoreAll(this::write, () -> restores.forEach(Runnable::run));
+    drills.restoreAll(() -> operator.write(shard), () -> restores.forEach(Runnable::run));
     hosts.subList(0, 2).forEach(Server::switchOn);
     // Until the new leader has committed an entry, the third host could still win, and heal them.
     operator.await(() -> hosts.stream().anyMatch(this::leads));
@@ -215,8 +212,10 @@ public final class ProblemDrills {
     world.passMillis(1_000);
     drills.onLost(lost);
     lost.forEach(Server::retire);
+    advice.expect(ProblemKind.NO_QUORUM);
     drills.afterRecovery =
         () -> {
+          shrinkToRemainingHosts();
           for (Server<?> host : lost) {
             operator.insist(ShardEvent.DRAIN, host.id(), shards -> shards.drain(host.id()));
             operator.insist(
@@ -233,13 +232,26 @@ public final class ProblemDrills {
               operator.await(() -> conflictOn(hosts.get(2)).contains("superseded")),
               "the successor does not report the old replicas of shard " + shard);
           lost.forEach(Server::retire);
-          List<Runnable> reconnects =
-              lost.stream().map(host -> NetworkFaults.isolate(world, host)).toList();
+          List<Runnable> reconnects = lost.stream().map(operator::cutOff).toList();
           lost.forEach(Server::switchOn);
           requireFenced(lost);
           lost.forEach(Server::retire);
           reconnects.forEach(Runnable::run);
         };
+  }
+
+  /**
+   * A drain keeps the number of replicas, which two hosts cannot hold if the workload has removed
+   * one.
+   */
+  private void shrinkToRemainingHosts() {
+    Set<Long> remaining = DrillOperator.idsOf(List.copyOf(world.members()));
+    if (remaining.size() < Deployment.REPLICAS) {
+      for (long id : world.operator.live) {
+        world.placements.allow(id, remaining.size());
+        operator.insist(ShardEvent.RESIZE, id, shards -> shards.resize(id, remaining));
+      }
+    }
   }
 
   private void requireFenced(List<Server<?>> returned) {
@@ -262,9 +274,7 @@ public final class ProblemDrills {
 
   /** All logs are restored to an earlier time than the databases. */
   public void restoreOlderLogs() {
-    if (!world.has(Feature.DATABASES)) {
-      return;
-    }
+
     List<Runnable> restores = new ArrayList<>();
     for (Server<?> host : world.members()) {
       Volume log = new Volume(host.disk().volume());
@@ -272,7 +282,7 @@ public final class ProblemDrills {
     }
     Runnable writeAndFlush =
         () -> {
-          write();
+          operator.write(shard);
           for (Server<?> host : hosts) {
             operator.callOn(
                 host,
@@ -327,12 +337,11 @@ public final class ProblemDrills {
   }
 
   public void blockApply() {
-    if (!world.options().applyOnLoop()) {
-      drills.onPaused(List.of(victim));
-      victim.slowApply(Machine.HANGS);
-      advice.effects.put(Action.RESTART_HOSTS, () -> victim.slowApply(0));
-      expectUnderLoad(ProblemKind.APPLY_STALLED);
-    }
+
+    drills.onPaused(List.of(victim));
+    victim.slowApply(Machine.HANGS);
+    advice.effects.put(Action.RESTART_HOSTS, () -> victim.slowApply(0));
+    expectUnderLoad(ProblemKind.APPLY_STALLED);
   }
 
   /** A move's target stops, or a host is drained although a shard is on all hosts. */
@@ -386,52 +395,35 @@ public final class ProblemDrills {
   /** One replica gets a row that the others lack, until its state is replaced. */
   public void editReplica() {
     ObservedStateMachine<?> machine = machineOfVictim();
-    if (machine.delegate() instanceof Flawed flawed) {
-      ObservedStateMachine.Origin edited = machine.origin();
-      flawed.flaws().hasExtraRow = () -> machine.origin().equals(edited);
-      operator.callOn(
-          hosts.get(1),
-          "check",
-          shards -> shards.replica(shard).thenCompose(replica -> replica.node().checkState()));
-      advice.expect(ProblemKind.REPLICAS_DIFFER);
-    }
+    Flawed flawed = (Flawed) machine.delegate();
+    ObservedStateMachine.Origin edited = machine.origin();
+    flawed.flaws().hasExtraRow = () -> machine.origin().equals(edited);
+    operator.callOn(
+        hosts.get(1),
+        "check",
+        shards -> shards.replica(shard).thenCompose(replica -> replica.node().checkState()));
+    advice.expect(ProblemKind.REPLICAS_DIFFER);
   }
 
   /** A new release has a migration that the rows violate, until a corrected one is deployed. */
   public void refuseMigration() {
-    if (machineOfVictim().delegate() instanceof Flawed) {
-      int version = ++world.lastVersion;
-      deploy(world, version, true);
-      operator.briefly(
-          () -> operator.count(ShardEvent.RAISE, version, shards -> shards.raiseVersion(version)));
-      advice.effects.put(
-          Action.RAISE_VERSION,
-          () -> {
-            advice.effects.remove(Action.RAISE_VERSION);
-            deploy(world, version, false);
-          });
-      advice.expect(ProblemKind.MIGRATION_REFUSED);
-    }
+
+    int version = ++world.lastVersion;
+    deploy(world, version, true);
+    operator.briefly(
+        () -> operator.count(ShardEvent.RAISE, version, shards -> shards.raiseVersion(version)));
+    advice.effects.put(
+        Action.RAISE_VERSION,
+        () -> {
+          advice.effects.remove(Action.RAISE_VERSION);
+          deploy(world, version, false);
+        });
+    advice.expect(ProblemKind.MIGRATION_REFUSED);
   }
 
   private <R> void deploy(Deployment<R> on, int version, boolean isRefused) {
-    on.members().forEach(host -> host.deploy(withMigration(host.release, version, isRefused)));
+    on.members().forEach(host -> host.deploy(host.release.withMigration(version, isRefused)));
     operator.await(() -> on.members().stream().allMatch(Server::isUp));
     world.passMillis(2_000);
-  }
-
-  private static <C, R, M extends TypedMachine<C, R>> Release<C, R, M> withMigration(
-      Release<C, R, M> old, int version, boolean isRefused) {
-    return new Release<>(
-        version,
-        old.codec(),
-        shard -> {
-          M machine = old.machines().apply(shard);
-          ((Flawed) machine).flaws().migrateTo(version, isRefused);
-          return machine;
-        },
-        old.workload(),
-        old.queries(),
-        old.checkedState());
   }
 }

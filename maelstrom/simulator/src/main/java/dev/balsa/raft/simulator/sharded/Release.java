@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
+import dev.balsa.raft.simulator.service.Flawed;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.util.Optional;
 import java.util.function.Function;
@@ -38,6 +39,17 @@ public record Release<C, R, M extends TypedMachine<C, R>>(
         throw new IllegalStateException("the state machine's close() threw", e);
       }
     }
+  }
+
+  /** The next release of a built-in service, with a migration to this version. */
+  Release<C, R, M> withMigration(int next, boolean isRefused) {
+    LongFunction<M> migrating =
+        shard -> {
+          M machine = machines.apply(shard);
+          ((Flawed) machine).flaws().migrateTo(next, isRefused);
+          return machine;
+        };
+    return new Release<>(next, codec, migrating, workload, queries, checkedState);
   }
 
   byte[] draw(SeededRandom random, long shard) {

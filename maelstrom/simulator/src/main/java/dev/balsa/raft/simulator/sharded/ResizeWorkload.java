@@ -17,6 +17,8 @@ final class ResizeWorkload {
   /** While a group may be shrinking below three voters, no disk can be spared. */
   boolean isShrinking;
 
+  boolean isResizing;
+
   private final Deployment<?> world;
   private final SeededRandom random;
 
@@ -32,7 +34,11 @@ final class ResizeWorkload {
   private void resize() {
     if (!world.isOpen()) {
       return;
+    } else if (world.rewinding != 0) {
+      schedule();
+      return;
     }
+    isResizing = true;
     long group =
         random.oneIn(3) ? Shards.CATALOG_GROUP : Deployment.pick(world.operator.live, random);
     int size = (int) random.between(world.isWhole() ? 1 : Deployment.REPLICAS, Deployment.HOSTS);
@@ -45,11 +51,19 @@ final class ResizeWorkload {
     world.admin.once(
         name,
         shards -> place(shards, group, hosts),
-        failure -> world.admin.after(random.logUniform(16, 2_000), name, () -> restore(group)));
+        failure ->
+            world.admin.after(
+                random.logUniform(16, 2_000), name, () -> restore(group, this::onRestored)));
+  }
+
+  private void onRestored() {
+    isShrinking = false;
+    isResizing = false;
+    schedule();
   }
 
   /** To the first hosts that stay, since a shard that is on every host cannot be drained. */
-  private void restore(long group) {
+  void restore(long group, Runnable next) {
     Set<Long> hosts = new TreeSet<>();
     LongStream.range(1, Deployment.HOSTS)
         .filter(host -> host != world.operator.leaving)
@@ -61,10 +75,7 @@ final class ResizeWorkload {
             world.placements.doomed.contains(group)
                 ? CompletableFuture.allOf()
                 : place(shards, group, hosts),
-        () -> {
-          isShrinking = false;
-          schedule();
-        });
+        next);
   }
 
   private static CompletableFuture<?> place(Shards<?, ?, ?> shards, long group, Set<Long> hosts) {

@@ -35,8 +35,11 @@ final class Server<R> extends Machine {
 
   String lastFailure = "";
 
-  /** Set while it is expected to refuse to run because its release is too old. */
-  @Nullable Runnable onTooOld;
+  /** How far its two clocks have jumped together. */
+  long jumpedMillis;
+
+  /** Whether a fault has ever put its wall clock ahead. */
+  boolean wasWallAhead;
 
   private final Deployment<R> world;
   private @Nullable ShardProgram<?, R, ?> program;
@@ -78,10 +81,11 @@ final class Server<R> extends Machine {
     exit();
     world.note("stopped", id(), what + ": " + failure.getMessage());
     String text = Verdict.describe(failure);
-    if (onTooOld != null
-        && Verdict.causes(failure).anyMatch(UnsupportedVersionException.class::isInstance)) {
-      onTooOld.run();
-    } else if (world.isRewritten) {
+    if (Verdict.causes(failure).anyMatch(UnsupportedVersionException.class::isInstance)
+        && world.versions.maybeUpgradeRefused(this)) {
+      return;
+    }
+    if (world.isRewritten) {
       // It may rightly refuse its volumes. The drill decides whether the cluster can do without it.
       world.marks().on(Excuse.RESTORED_HOST_RESTARTED);
       lastFailure = what + ": " + failure.getMessage();

@@ -4,6 +4,7 @@ package dev.balsa.raft.simulator.sharded;
 import dev.balsa.raft.simulator.client.Clients;
 import dev.balsa.raft.simulator.client.Operation;
 import dev.balsa.raft.simulator.time.SeededRandom;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
@@ -43,6 +44,27 @@ final class ShardCallers<R> extends Clients<Server<R>> {
   void call(long shard, Runnable next) {
     Server<R> at = pick(chance);
     call(draw(chance, shard, at), at, succeeded -> next.run());
+  }
+
+  /**
+   * Calls every live shard that runs at this host in one instant, so that one iteration serves them
+   * all.
+   */
+  void callAll(Server<R> at) {
+    for (long shard : List.copyOf(world.operator.live)) {
+      if (at.node(shard).isPresent()) {
+        call(draw(chance, shard, at), at, succeeded -> {});
+      }
+    }
+  }
+
+  /** Sends an earlier call again with its key, mostly a recent one. It may still be in flight. */
+  void repeat(SeededRandom own) {
+    int count = world.calls.size();
+    if (count > 0) {
+      ClientCall earlier = world.calls.get(count - (int) own.logUniform(1, count));
+      call(new ShardCall<>(world, earlier, own), pick(own), succeeded -> {});
+    }
   }
 
   private ShardCall<R> draw(SeededRandom own, long shard, Server<R> at) {

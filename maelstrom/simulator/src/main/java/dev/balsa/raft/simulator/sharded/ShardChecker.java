@@ -2,9 +2,12 @@
 package dev.balsa.raft.simulator.sharded;
 
 import dev.balsa.raft.checker.Model;
+import dev.balsa.raft.model.Entry;
+import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.simulator.check.MemberLog;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.client.Rejection;
 import dev.balsa.raft.simulator.coverage.Excuse;
@@ -20,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks one shard's results, states and time. The log gives the order of the operations, so
@@ -39,6 +43,8 @@ final class ShardChecker<S, I, R> {
 
   private record Logged(int hash, Position first) {}
 
+  static final long NO_RESTORE = -1;
+
   /** The second byte of a state check's entry, after the format version. */
   private static final byte STATE_CHECK_KIND = 13;
 
@@ -50,6 +56,14 @@ final class ShardChecker<S, I, R> {
    * replies are checked.
    */
   long outdatedHost;
+
+  /** How often a recovery or a restore has taken its history back. */
+  long rewinds;
+
+  /** The index of the backup that is replacing it, or {@link #NO_RESTORE}. */
+  long restoringTo = NO_RESTORE;
+
+  final TimeChecker time;
 
   /** No restore or recovery may drop the entries up to here. */
   private long keptIndex;
@@ -74,24 +88,25 @@ final class ShardChecker<S, I, R> {
 
   private long latestMillis;
 
-  /** The hashes of the entries that a restore of the live shard has given up, by index. */
-  private final NavigableMap<Long, Integer> replaced = new TreeMap<>();
+  /** The latest generation of indexes that a recovery or a restore of the live shard has begun. */
+  private long generation;
 
-  /** The indexes of that history are above the first and below the second. */
-  private long replacedAfter;
+  /** The last entry that the histories before and after that share. */
+  private long forkIndex;
 
-  private long replacedBefore;
+  /** The host from which it was recovered; 0 after a restore. */
+  private long source;
 
   ShardChecker(Deployment<R> world, long shard, Specification<S, I> specification) {
     this.world = world;
     this.shard = shard;
     this.specification = specification;
     this.model = specification.model();
+    this.time = new TimeChecker(world);
   }
 
   long lastEntryUpTo(long index) {
-    Long given = index < replacedBefore ? replaced.floorKey(index) : null;
-    return given != null ? given : Objects.requireNonNullElse(log.floorKey(index), 0L);
+    return Objects.requireNonNullElse(log.floorKey(index), 0L);
   }
 
   /** The last entry that every replica must reach. A restore may have dropped later ones. */
@@ -115,32 +130,67 @@ final class ShardChecker<S, I, R> {
   }
 
   /**
-   * A recovery continues from a replica that knows this index to be committed. It applies the rest
-   * of its log anew.
+   * A recovery continues from this host's log, which is committed up to {@code commit}. Only the
+   * entries that it lacks are given up: the others must take effect as they did before.
    */
-  void onRecoveredFrom(long index) {
+  void onRecovering(long host, MemberLog kept, long commit, Founding next) {
+    long shared = commit;
+    while (shared < kept.lastIndex() && isInHistory(kept.entry(shared + 1))) {
+      shared++;
+    }
+    fork(shared, next.index(), host);
+    // The rest of its log takes effect too, although a client may have seen it overwritten.
+    for (long index = shared + 1; index <= kept.lastIndex(); index++) {
+      ClientCall call = ClientCall.of(kept.entry(index).data(), world.calls);
+      if (call != null) {
+        call.possibleAttempts++;
+      }
+    }
+  }
+
+  private boolean isInHistory(Entry entry) {
+    Logged known = log.get(entry.index());
+    return known == null
+        ? entry.type() != EntryType.NORMAL
+        : known.hash() == Arrays.hashCode(entry.data());
+  }
+
+  /**
+   * A replica has this index. A restore shows by its new generation; the old one serves till then.
+   */
+  void onReached(long index) {
+    if (restoringTo != NO_RESTORE && Founding.generationOf(index) > generation) {
+      fork(restoringTo, index, 0);
+    }
+  }
+
+  private void fork(long shared, long nextIndex, long host) {
+    rewindTo(shared);
+    generation = Founding.generationOf(nextIndex);
+    forkIndex = lastEntryUpTo(shared);
+    source = host;
+  }
+
+  /** Gives up the entries after this index. */
+  void rewindTo(long index) {
+    rewinds++;
     log.tailMap(index, false).clear();
     parts.values().forEach(part -> part.tailMap(index, false).clear());
-    // A key that the source lacks runs again.
-    world.calls.stream()
-        .filter(call -> call.shard == shard && call.index > index)
-        .forEach(call -> call.index = 0);
+    for (ClientCall call : world.calls) {
+      if (call.shard == shard) {
+        call.rewindTo(index);
+      }
+    }
     states.forgetAfter(index);
     seenIndex = Math.min(seenIndex, lastEntryUpTo(index));
     latestMillis = log.isEmpty() ? 0 : log.lastEntry().getValue().first().millis();
   }
 
-  /**
-   * A backup of this index replaces a live founding, whose replicas may still replay their logs.
-   */
-  void onReplacing(long index, Founding old) {
-    log.tailMap(index, false).forEach((at, entry) -> replaced.put(at, entry.hash()));
-    replacedAfter = index;
-    replacedBefore = (Founding.generationOf(Math.max(index, old.index())) + 1) << 46;
-  }
-
+  /** Whether the replica may be in a history that the shard has left. */
   private boolean isOutdated(Position at) {
-    return at.host() == outdatedHost && Founding.generationOf(at.index()) == 0;
+    long own = Founding.generationOf(at.index());
+    return (at.host() == outdatedHost && own == 0)
+        || (at.host() != source && own < generation && at.index() >= forkIndex);
   }
 
   void requireKept() {
@@ -163,16 +213,6 @@ final class ShardChecker<S, I, R> {
       return;
     }
     int hash = Arrays.hashCode(entry);
-    if (at.index() > replacedAfter && at.index() < replacedBefore) {
-      world.marks().on(Excuse.REPLACED_REPLAY);
-      if (replaced.computeIfAbsent(at.index(), any -> hash) != hash) {
-        violated(
-            Property.STATE_MACHINE_SAFETY,
-            at,
-            "another replica of the replaced shard applied a different entry");
-      }
-      return;
-    }
     if (at.index() > lastEntryUpTo(Long.MAX_VALUE)) {
       log.put(at.index(), new Logged(hash, at));
       checkTime(at);
@@ -217,17 +257,12 @@ final class ShardChecker<S, I, R> {
           at,
           "the time goes back by " + (latestMillis - at.millis()) + " ms");
     }
-    checkNotAhead(at);
+    checkNotAhead(at, null);
     latestMillis = Math.max(latestMillis, at.millis());
   }
 
-  private void checkNotAhead(Position at) {
-    if (at.millis() > world.trueMillis() + world.toleranceMillis()) {
-      violated(
-          Property.INVARIANT,
-          at,
-          "the time is " + (at.millis() - world.trueMillis()) + " ms ahead");
-    }
+  private void checkNotAhead(Position at, @Nullable Server<?> reader) {
+    time.checkNotAhead(at.millis(), reader).ifPresent(how -> violated(Property.INVARIANT, at, how));
   }
 
   private void onExecuted(ClientCall call, Position at, Object result) {
@@ -236,17 +271,9 @@ final class ShardChecker<S, I, R> {
     }
     call.index = at.index();
     checkNotRefused(call);
-    if (at.isTimed()
-        && at.version() > world.untimedVersion
-        && at.millis() < call.startMillis - world.toleranceMillis()) {
-      if (call.mayTimeLag || world.mayTimeLag) {
-        world.marks().on(Excuse.TIME_LAGS);
-      } else {
-        violated(
-            Property.INVARIANT,
-            at,
-            "the time is " + (call.startMillis - at.millis()) + " ms behind");
-      }
+    if (at.isTimed() && at.version() > world.untimedVersion) {
+      time.checkNotBehind(at.millis(), call)
+          .ifPresent(how -> violated(Property.INVARIANT, at, how));
     }
     step(call, at, result, true);
   }
@@ -293,7 +320,6 @@ final class ShardChecker<S, I, R> {
   }
 
   void onReply(ClientCall call, Position at, Object result, boolean isWrite) {
-    // A recovery during the call may have dropped what had been seen.
     if (at.index() < lastEntryUpTo(call.seenIndex)) {
       violated(
           Property.LINEARIZABILITY,
@@ -302,7 +328,8 @@ final class ShardChecker<S, I, R> {
     }
     seenIndex = Math.max(seenIndex, at.index());
     if (!isWrite) {
-      checkNotAhead(at); // it may be behind on a member that cannot reach a majority of the clocks
+      // It may be behind on a member that cannot reach a majority of the clocks.
+      checkNotAhead(at, world.member(at.host()));
     }
     step(call, at, result, isWrite);
   }

@@ -6,11 +6,14 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.simulator.check.Observed;
 import dev.balsa.raft.simulator.fault.ClockFaults;
 import dev.balsa.raft.simulator.fault.Fault;
+import dev.balsa.raft.simulator.fault.Victims;
 import dev.balsa.raft.simulator.service.FileImage;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.wal.sim.CrashMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
@@ -45,8 +48,7 @@ public final class ShardFaults {
   public static @Nullable Runnable olderDatabase(Deployment<?> world, SeededRandom random) {
     Server<?> server = world.anyMember(random);
     DatabaseVolume volume = server.databases;
-    // The backup's schema is not tracked.
-    if (volume.directories.isEmpty() || world.firstVersion != world.lastVersion) {
+    if (volume.directories.isEmpty() || !world.versions.tracksSchemas()) {
       return null;
     }
     long shard = Deployment.pick(List.copyOf(volume.directories.keySet()), random);
@@ -97,7 +99,95 @@ public final class ShardFaults {
 
   /** A shard of 1 to 5 replicas exists for a while, and is moved like the others. */
   public static Runnable oddSizedShard(Deployment<?> world, SeededRandom random) {
-    return world.operator.createOddSized(random);
+    return world.operator.createForAWhile(1, random);
+  }
+
+  /** Four to ten more shards exist for a while, and hosts get calls for all shards at once. */
+  public static <R> Runnable manyShards(Deployment<R> world, SeededRandom random) {
+    Runnable delete = world.operator.createForAWhile(random.between(4, 10), random);
+    Runnable stop = repeatedly(world, random, 500, () -> burst(world, random));
+    return () -> {
+      stop.run();
+      delete.run();
+    };
+  }
+
+  /** Three waves at the host with the most groups, each while the one before is in flight. */
+  private static <R> void burst(Deployment<R> world, SeededRandom random) {
+    Server<R> at =
+        Collections.max(
+            Victims.<Server<R>>shuffled(world, random),
+            Comparator.comparingInt(host -> host.nodes().size()));
+    long delay = 0;
+    for (int wave = 0; wave < 3; wave++) {
+      world.scheduleIfOpen(delay, () -> world.clients.callAll(at));
+      delay += random.logUniform(50_000, 2_000_000);
+    }
+  }
+
+  /** Earlier calls arrive again, at any host. */
+  public static Runnable repeatedRequests(Deployment<?> world, SeededRandom random) {
+    return repeatedly(world, random, 200, () -> world.clients.repeat(random));
+  }
+
+  /** Runs the step after random pauses, until the result is run. */
+  private static Runnable repeatedly(
+      Deployment<?> world, SeededRandom random, long maxPauseMillis, Runnable step) {
+    var loop =
+        new Runnable() {
+          boolean hasEnded;
+
+          @Override
+          public void run() {
+            if (!hasEnded && world.isOpen()) {
+              step.run();
+              world.after(random.between(1, maxPauseMillis), this);
+            }
+          }
+        };
+    loop.run();
+    return () -> loop.hasEnded = true;
+  }
+
+  /** See {@link BackupWorkload}. */
+  public static Runnable backup(Deployment<?> world, SeededRandom random) {
+    new BackupWorkload(world, random).begin();
+    return Fault.BY_ITSELF;
+  }
+
+  /** See {@link RecoveryWorkload}. */
+  public static @Nullable Runnable recovery(Deployment<?> world, SeededRandom random) {
+    return RecoveryWorkload.maybeBegin(world, random) ? Fault.BY_ITSELF : null;
+  }
+
+  /** The built-in service gets a release with a further migration. */
+  public static @Nullable Runnable migration(Deployment<?> world, SeededRandom random) {
+    return world.versions.maybeMigrate(random) ? Fault.BY_ITSELF : null;
+  }
+
+  /** A host runs the previous release: before, during or after the raise to the next. */
+  public static @Nullable Runnable olderRelease(Deployment<?> world, SeededRandom random) {
+    return world.versions.maybeRollBack(random);
+  }
+
+  /**
+   * A host's monotonic clock jumps ahead by up to ten minutes, half of the time with its wall
+   * clock.
+   */
+  public static Runnable clockStep(Deployment<?> world, SeededRandom random) {
+    Server<?> server = Victims.<Server<?>>often(world, random);
+    long millis = random.logUniform(1, 600_000);
+    if (random.oneIn(2)) {
+      server.clock().stepMonotonic(millis);
+      return Fault.BY_ITSELF;
+    }
+    server.clock().step(millis * Deployment.MILLI);
+    server.jumpedMillis += millis;
+    server.wasWallAhead = true;
+    server.nodes().stream()
+        .filter(node -> node.status().role() == RoleType.LEADER)
+        .forEach(node -> world.checker(node.group()).time.onLeaderJumped(millis));
+    return Fault.BY_ITSELF;
   }
 
   /** A leader of some group transfers its leadership. */
@@ -118,9 +208,11 @@ public final class ShardFaults {
   /** As {@link ClockFaults#wrongWallClock}. */
   public static Runnable wrongWallClock(Deployment<?> world, SeededRandom random) {
     Runnable end = ClockFaults.wrongWallClock(world, random);
-    world.mayTimeLag |=
-        world.allMachines().stream()
-            .anyMatch(server -> server.clock().epochMillis() < world.trueMillis());
+    for (Server<?> server : world.allMachines()) {
+      long error = server.clock().epochMillis() - world.trueMillis();
+      world.mayTimeLag |= error < 0;
+      server.wasWallAhead |= error > world.toleranceMillis();
+    }
     return end;
   }
 }

@@ -73,11 +73,17 @@ final class ShardObserver<R, M extends TypedMachine<?, R>> extends MachineObserv
 
   @Override
   protected long lastCommandUpTo(long index) {
+    checker.onReached(index);
     return checker.lastEntryUpTo(index);
   }
 
   @Override
   protected void compare() {
+    if (machine instanceof Versioned versioned && versioned.version() > process.release.version()) {
+      violated(
+          Property.STATE_MACHINE_SAFETY,
+          "it runs version " + versioned.version() + ", which its release does not support");
+    }
     try {
       String format = process.release.version() + "/" + schema();
       checker.onState(position(), observed, format, process.release.checkedState().apply(machine));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.sharded;
 
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
@@ -105,16 +106,23 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
 
   @Override
   protected void onTrace(Watch watch, TraceEvent event) {
-    if (event instanceof TraceEvent.Started) {
+    if (event instanceof TraceEvent.Started started) {
       world.deletions(watch.group()).forget(id());
-    } else if (event instanceof TraceEvent.Configured now
-        && Watch.beginsRecovery(now.membership())) {
-      world
-          .checker(watch.group())
-          .onRecoveredFrom(Math.max(watch.view().commit(), lastApplied(watch.group())));
-      world.placements.allow(watch.group(), 1);
-      world.marks().on(Excuse.BETWEEN_FOUNDINGS);
+      world.checker(watch.group()).onReached(started.snapshot().index());
+      world.checker(watch.group()).time.onConfigured(started.membership());
+    } else if (event instanceof TraceEvent.Configured now) {
+      world.checker(watch.group()).time.onConfigured(now.membership());
+      if (Watch.beginsRecovery(now.membership())) {
+        onRecovering(watch, now.membership().founding());
+      }
     }
+  }
+
+  private void onRecovering(Watch watch, Founding next) {
+    long commit = Math.max(watch.view().commit(), lastApplied(watch.group()));
+    world.checker(watch.group()).onRecovering(id(), watch.observed().submitted(), commit, next);
+    world.placements.allow(watch.group(), 1);
+    world.marks().on(Excuse.BETWEEN_FOUNDINGS);
   }
 
   @Override

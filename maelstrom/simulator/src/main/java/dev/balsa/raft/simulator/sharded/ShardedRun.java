@@ -105,8 +105,7 @@ public final class ShardedRun<R> implements AutoCloseable {
     world.operator.start(millis);
     world.resizes.schedule();
     if (upgrades()) {
-      new RollingUpgrade<>(world, world.admin, first, last, millis)
-          .start(world.member(world.operator.leaving % Deployment.REPLICAS + 1));
+      world.versions.upgrade(last, millis);
     }
   }
 
@@ -118,7 +117,7 @@ public final class ShardedRun<R> implements AutoCloseable {
     world.operator.stop();
     world.passMillis(LAST_CALLS_MILLIS);
     world.clients.stop();
-    Convergence convergence = new Convergence(world, world.operator.live, last.version());
+    Convergence convergence = new Convergence(world, world.operator.live, world.lastVersion);
     await(Property.LIVENESS, this::unfinishedCalls);
     await(Property.CONVERGENCE, convergence::problems);
     // The clock stays wrong. With all voters reachable, it must not matter.

@@ -27,7 +27,10 @@ public final class MemberClock implements NanoClock {
   /** How far the wall clock alone is ahead. */
   private long wallErrorMillis;
 
-  /** All that it has gained or lost until its rate changed last. */
+  /** How far the monotonic clock has jumped without the wall clock. */
+  private long jumpedAloneMillis;
+
+  /** All that it has gained or lost by drifting and freezing until its rate changed last. */
   private long strayedNanos;
 
   /**
@@ -52,7 +55,7 @@ public final class MemberClock implements NanoClock {
   /** Starts equal on all members, then drifts, freezes and jumps with the monotonic clock. */
   @Override
   public long epochMillis() {
-    return FIRST_EPOCH_MILLIS + wallErrorMillis + (nanos() - begin) / 1_000_000;
+    return FIRST_EPOCH_MILLIS + wallErrorMillis + (nanos() - begin) / 1_000_000 - jumpedAloneMillis;
   }
 
   public long nanos() {
@@ -78,7 +81,7 @@ public final class MemberClock implements NanoClock {
     wallErrorMillis = millis;
   }
 
-  /** The sum of all that the monotonic clock has gained and all that it has lost. */
+  /** The sum of all that it has gained and all that it has lost. Jumps do not count. */
   public long strayedNanos() {
     return strayedNanos + (world.getAsLong() - changedAt) / 1000 * Math.abs(perMille);
   }
@@ -87,13 +90,19 @@ public final class MemberClock implements NanoClock {
     change(0, FROZEN);
   }
 
-  /** Jumps ahead. */
+  /** The monotonic clock alone jumps ahead. */
+  public void stepMonotonic(long millis) {
+    jumpedAloneMillis += millis;
+    step(millis * 1_000_000);
+  }
+
+  /** Both clocks jump ahead. */
   public void step(long nanos) {
     change(nanos, perMille);
   }
 
   private void change(long step, int newPerMille) {
-    strayedNanos = strayedNanos() + step;
+    strayedNanos = strayedNanos();
     shown = nanos() + step;
     changedAt = world.getAsLong();
     perMille = newPerMille;

@@ -115,6 +115,12 @@ public final class Simulate implements Callable<Integer> {
   @Option(names = "--preset", description = "Run CLASS with the preset in every seed.")
   private boolean preset;
 
+  @Option(
+      names = "--wide",
+      description =
+          "Add the wide workload: backups, recoveries, late and repeated requests and more. The built-in services of shards and mixed always have it.")
+  private boolean wide;
+
   @Option(names = "--hashes", description = "Print the trace hash of each of --seeds.")
   private boolean hashes;
 
@@ -289,6 +295,10 @@ public final class Simulate implements Callable<Integer> {
         : BuiltIn.PLAIN;
   }
 
+  private Faults faults(long seed) {
+    return wide ? subject(seed).faults().wide() : subject(seed).faults();
+  }
+
   private Subject subject(long seed) {
     return new Subject(profile(seed), seed, duration(profile(seed)), subject);
   }
@@ -296,7 +306,7 @@ public final class Simulate implements Callable<Integer> {
   // ---------------------------------------------------------------- one seed
 
   private int one(long seed) throws IOException {
-    SeedResult result = subject(seed).run(profile(seed).faults(), trace ? out()::println : null);
+    SeedResult result = subject(seed).run(faults(seed), trace ? out()::println : null);
     reportUnexpectedMarks(result.marks(), mark -> seed);
     int status = 0;
     if (result.violation() == null) {
@@ -329,7 +339,7 @@ public final class Simulate implements Callable<Integer> {
         seed,
         profile.name(),
         duration(profile).toSeconds(),
-        subjectOptions());
+        subjectOptions() + (wide ? " --wide" : ""));
   }
 
   /** Names a seed for each mark that is impossible by the rules, or too rare to be expected. */
@@ -363,7 +373,8 @@ public final class Simulate implements Callable<Integer> {
 
   private int many() throws IOException {
     String lasting = duration == null ? "" : " " + duration;
-    String name = profileName + lasting + (subject == null ? "" : " " + className);
+    String name =
+        profileName + lasting + (wide ? " wide" : "") + (subject == null ? "" : " " + className);
     Campaign campaign = new Campaign(resume, name, firstSeed);
     SeedResult failed = carryOn(campaign);
     reportUnexpectedMarks(campaign.report().marks().keySet(), campaign::firstSeedOf);
@@ -422,7 +433,7 @@ public final class Simulate implements Callable<Integer> {
   }
 
   private SeedResult run(long seed) {
-    return subject(seed).run(profile(seed).faults(), null);
+    return subject(seed).run(faults(seed), null);
   }
 
   /** That of the whole process: what Java compiles and tidies up for the runs is spent as well. */

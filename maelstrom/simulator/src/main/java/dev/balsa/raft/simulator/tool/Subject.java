@@ -43,7 +43,19 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
 
   /** Version 2 is raised in each new shard. A drill would interrupt that. */
   private int version() {
-    return Set.of("shards", "mixed").contains(profile.name()) ? 2 : 1;
+    return isWide() ? 2 : 1;
+  }
+
+  private boolean isWide() {
+    return user == null && Set.of("shards", "mixed").contains(profile.name());
+  }
+
+  /**
+   * The profile's, and with the built-in services of {@code shards} and {@code mixed} the wide
+   * workload.
+   */
+  Faults faults() {
+    return isWide() ? profile.faults().wide() : profile.faults();
   }
 
   /** A third of those seeds reach it by a rolling upgrade. */

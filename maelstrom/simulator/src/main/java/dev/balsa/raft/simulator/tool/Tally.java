@@ -14,10 +14,11 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param ends by lease, when it ends in milliseconds of the epoch
  * @param expired how many leases have ended
+ * @param migrations how many migrations have changed it
  */
 @NullMarked
-record Tally(long sum, Map<Long, Long> ends, long expired) {
-  static final Tally EMPTY = new Tally(0, Map.of(), 0);
+record Tally(long sum, Map<Long, Long> ends, long expired, long migrations) {
+  static final Tally EMPTY = new Tally(0, Map.of(), 0, 0);
   static final int LEASES = 8;
 
   /** The command that is answered by a read. */
@@ -35,23 +36,27 @@ record Tally(long sum, Map<Long, Long> ends, long expired) {
   /** An acquisition returns when the lease ends, and any other command {@link #total}. */
   Model.Step<Tally, Long> run(long command, Instant now) {
     if (command >= 0) {
-      Tally next = new Tally(sum + command, ends, expired);
+      Tally next = new Tally(sum + command, ends, expired, migrations);
       return new Model.Step<>(next, next.total());
     }
     Map<Long, Long> taken = new TreeMap<>(ends);
     long end =
         taken.computeIfAbsent(-command % LEASES, any -> now.toEpochMilli() - command / LEASES);
-    return new Model.Step<>(new Tally(sum, taken, expired), end);
+    return new Model.Step<>(new Tally(sum, taken, expired, migrations), end);
   }
 
   long total() {
-    return sum * 1_000_000 + expired;
+    return (migrations * 1_000_000 + sum) * 1_000_000 + expired;
+  }
+
+  Tally withMigrations(long count) {
+    return new Tally(sum, ends, expired, count);
   }
 
   Tally expire(Instant now) {
     Map<Long, Long> left = new TreeMap<>(ends);
     left.values().removeIf(end -> end <= now.toEpochMilli());
-    return new Tally(sum, left, expired + ends.size() - left.size());
+    return new Tally(sum, left, expired + ends.size() - left.size(), migrations);
   }
 
   Optional<Instant> nextDeadline() {
@@ -59,8 +64,8 @@ record Tally(long sum, Map<Long, Long> ends, long expired) {
   }
 
   byte[] encode() {
-    ByteBuffer bytes = ByteBuffer.allocate((2 + 2 * ends.size()) * Long.BYTES);
-    bytes.putLong(sum).putLong(expired);
+    ByteBuffer bytes = ByteBuffer.allocate((3 + 2 * ends.size()) * Long.BYTES);
+    bytes.putLong(sum).putLong(expired).putLong(migrations);
     ends.forEach((lease, end) -> bytes.putLong(lease).putLong(end));
     return bytes.array();
   }
@@ -72,10 +77,11 @@ record Tally(long sum, Map<Long, Long> ends, long expired) {
     ByteBuffer bytes = ByteBuffer.wrap(encoded);
     long sum = bytes.getLong();
     long expired = bytes.getLong();
+    long migrations = bytes.getLong();
     Map<Long, Long> ends = new TreeMap<>();
     while (bytes.hasRemaining()) {
       ends.put(bytes.getLong(), bytes.getLong());
     }
-    return new Tally(sum, ends, expired);
+    return new Tally(sum, ends, expired, migrations);
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param isTimed whether it has the replicated time; without it no lease ends
  * @param isDurable whether it has a database
- * @param version the application version that it supports; all behave alike
+ * @param version the application version that it supports; 1 and 2 behave alike
  */
 @NullMarked
 public record TallyService(boolean isTimed, boolean isDurable, int version)
@@ -54,6 +54,11 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
         out.write(state);
         out.write(hasExtraRow ? 1 : 0);
       };
+    }
+
+    default void migrate(List<Migration> logged, Migration.Action commit) throws Exception {
+      set(tally().withMigrations(tally().migrations() + Flaws.run(logged)));
+      commit.run();
     }
 
     default long run(long command, Runnable afterCommand) {
@@ -90,7 +95,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     @Override
     public int supportedVersion() {
-      return flaws.migrations.isEmpty() ? version : flaws.migrations.get(0).version();
+      return flaws.supportedVersion(version);
     }
 
     @Override
@@ -104,7 +109,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     @Override
     protected void runSqlMigrations(List<Migration> logged, Migration.Action commit)
         throws Exception {
-      Flaws.run(logged, commit);
+      migrate(logged, commit);
     }
 
     @Override
@@ -149,7 +154,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
 
     @Override
     public int supportedVersion() {
-      return flaws.migrations.isEmpty() ? version : flaws.migrations.get(0).version();
+      return flaws.supportedVersion(version);
     }
 
     @Override
@@ -163,7 +168,7 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
     @Override
     protected void runSqlMigrations(List<Migration> logged, Migration.Action commit)
         throws Exception {
-      Flaws.run(logged, commit);
+      migrate(logged, commit);
     }
 
     @Override
@@ -218,7 +223,12 @@ public record TallyService(boolean isTimed, boolean isDurable, int version)
   @Override
   public Model<?, Input<Long>, Long> model() {
     return Model.of(
-        Tally.EMPTY, (tally, input) -> tally.expire(input.now()).run(input.command(), input.now()));
+        Tally.EMPTY,
+        (tally, input) ->
+            tally
+                .withMigrations(Math.max(0, input.version() - Flawed.Flaws.FIRST_CHANGE + 1))
+                .expire(input.now())
+                .run(input.command(), input.now()));
   }
 
   @Override

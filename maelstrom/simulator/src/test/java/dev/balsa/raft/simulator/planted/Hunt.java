@@ -59,6 +59,8 @@ final class Hunt {
   /** The same for the areas that have a focused profile, which gets all the time. */
   private static final Map<String, String> FOCUSED =
       Map.of(
+          "wide",
+          "shards",
           "session",
           "sessions",
           "durable",

@@ -74,12 +74,14 @@ class DrillsTest {
   }
 
   @Test
-  void deletedAndLiveShardsAreRestored() {
-    List<String> missing = new ArrayList<>(List.of("restore-deleted", "restore-live"));
-    for (long seed = 1; seed <= 10 && !missing.isEmpty(); seed++) {
-      missing.removeAll(run(FaultKind.SHARD_FROM_BACKUP, seed).marks());
-    }
-    assertThat(missing).isEmpty();
+  void removedHostsReturnAlsoAfterTheWorkloadHasRemovedAnother() {
+    SeedResult result =
+        ShardedSimulation.of(new TallyService(false, false))
+            .duration(Duration.ofSeconds(5))
+            .faults(DRILLS.faults().only("removed-hosts-return 4999000000 0 1"))
+            .run(1);
+    assertThat(result.violation()).isNull();
+    assertThat(result.faults()).containsEntry("remove-host", 3L);
   }
 
   @Test

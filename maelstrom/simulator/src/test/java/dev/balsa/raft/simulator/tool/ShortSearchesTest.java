@@ -42,7 +42,8 @@ class ShortSearchesTest {
     Profile profile = Profile.named(name);
     long acknowledged = 0;
     for (long seed = 1; seed <= SEEDS; seed++) {
-      SeedResult result = new Subject(profile, seed, FAULTS_LAST, null).run(profile.faults(), null);
+      Subject subject = new Subject(profile, seed, FAULTS_LAST, null);
+      SeedResult result = subject.run(subject.faults(), null);
       assertThat(result.violation()).as("seed %d", seed).isNull();
       acknowledged += result.acknowledged();
     }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.sharded;
+
+import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.simulator.check.Quorums;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares one shard's replicated time with the true time. The jump of one member's clock widens no
+ * bound. Where the library does follow wrong clocks, the seed is counted as excused.
+ */
+@NullMarked
+final class TimeChecker {
+  private final Deployment<?> world;
+
+  /** Every configuration that a replica has had, committed or not. */
+  private final Set<Membership> configurations = new LinkedHashSet<>();
+
+  /** How far both clocks of its leaders have jumped together, in all. */
+  private long leadersJumpedMillis;
+
+  TimeChecker(Deployment<?> world) {
+    this.world = world;
+  }
+
+  void onConfigured(Membership members) {
+    configurations.add(members);
+  }
+
+  /** A leader cannot distinguish that from a pause, and so counts it as elapsed time. */
+  void onLeaderJumped(long millis) {
+    leadersJumpedMillis += millis;
+  }
+
+  /** What is wrong with the time of an entry, or of a read on this host, if it is ahead. */
+  Optional<String> checkNotAhead(long millis, @Nullable Server<?> reader) {
+    long ahead = millis - world.trueMillis();
+    long excess = ahead - world.toleranceMillis();
+    if (excess <= 0) {
+      return Optional.empty();
+    } else if (excess <= leadersJumpedMillis + (reader == null ? 0 : reader.jumpedMillis)) {
+      world.marks().on(Excuse.BOTH_CLOCKS_JUMPED);
+    } else if (configurations.stream().anyMatch(this::hadQuorumAhead)) {
+      world.marks().on(Excuse.QUORUM_AHEAD);
+    } else {
+      return Optional.of("the time is " + ahead + " ms ahead");
+    }
+    return Optional.empty();
+  }
+
+  private boolean hadQuorumAhead(Membership members) {
+    return !members.members().isEmpty()
+        && Quorums.isQuorum(members, host -> world.member(host).wasWallAhead);
+  }
+
+  /** What is wrong with the time at which this call ran, if it is behind. */
+  Optional<String> checkNotBehind(long millis, ClientCall call) {
+    if (millis >= call.startMillis - world.toleranceMillis()) {
+      return Optional.empty();
+    } else if (call.mayTimeLag || world.mayTimeLag) {
+      world.marks().on(Excuse.TIME_LAGS);
+      return Optional.empty();
+    }
+    return Optional.of("the time is " + (call.startMillis - millis) + " ms behind");
+  }
+}
