@@ -110,18 +110,27 @@ public final class OrderedSession<C, T> {
    * <p>Cancelling the future does not withdraw the command.
    */
   public CompletableFuture<T> propose(C command) {
-    OrderedQueue.Entry<T> entry;
-    try {
-      Command<T> prepared = channel.prepare(command);
-      entry = queue.add(prepared, channel::nanoTime);
-    } catch (RaftException refusal) {
-      entry = queue.addRefused(refusal);
-    }
+    OrderedQueue.Entry<T> entry = enqueue(command);
     send();
     // After sending, so that it derives from an attempt and refuses a wait that would deadlock.
     CompletableFuture<T> future = queue.futureOf(entry);
     deliver();
     return future;
+  }
+
+  private OrderedQueue.Entry<T> enqueue(C command) {
+    Command<T> prepared;
+    try {
+      prepared = channel.prepare(command);
+    } catch (RaftException refusal) {
+      return queue.addRefused(refusal);
+    } catch (RuntimeException | Error e) {
+      // Thrown to the caller, it would leave a gap that later commands pass unnoticed.
+      return queue.addRefused(
+          new RejectedException(
+              RejectedException.Reason.INVALID_COMMAND, "the command does not encode: " + e));
+    }
+    return queue.add(prepared, channel::nanoTime);
   }
 
   /** Whether further commands are refused, because the session has ended or was closed. */

@@ -180,6 +180,34 @@ class OrderedSessionTest {
   }
 
   @Test
+  void anErrorOfTheCodecEndsTheSessionToo() {
+    start();
+    Codec<Long> overflowing =
+        Codec.of(
+            (amount, out) -> {
+              throw new StackOverflowError();
+            },
+            Codec.LONG::read);
+    open(TypedClient.of(overflowing, group.nodes.get(1L)));
+
+    group.assertRejected(propose(1L), Reason.INVALID_COMMAND, "StackOverflowError");
+    assertThat(session.isEnded()).isTrue();
+  }
+
+  @Test
+  void holdsABoundedNumberOfBytes() {
+    start();
+    open(group.clientOf(group.leader()));
+    int fit = (64 << 20) / (256 + Long.BYTES);
+    for (int i = 0; i < fit; i++) {
+      var unused = session.propose(1L);
+    }
+    assertThat(session.isEnded()).isFalse();
+    var unused = session.propose(1L);
+    assertThat(session.isEnded()).isTrue();
+  }
+
+  @Test
   void givingUpReportsWhatWasSentAsUnknownAndTheRestAsRefused() {
     start();
     long leader = group.leader();
