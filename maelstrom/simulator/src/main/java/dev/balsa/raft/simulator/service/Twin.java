@@ -66,7 +66,7 @@ public final class Twin {
       throw new IllegalArgumentException(
           "the supplier returned the same machine twice; the twin needs a new one from each call");
     }
-    restart = restartFromReference();
+    restart = restartFrom(view(reference));
   }
 
   /** Whether the machine keeps its state on the heap. */
@@ -86,11 +86,12 @@ public final class Twin {
 
     Result expected = reference.apply(index, entry);
     requireUnchanged(restart.view);
+    View after = view(reference);
     betweenRuns.run();
 
     String lost = explain(restart.places);
     requireSameRun(restart.machine, expected, restart.machine.tryApply(index, entry), lost);
-    restart = restartFromReference();
+    restart = restartFrom(after);
 
     // Last, because a field that is missing shows here too, and has a better explanation above.
     if (leftOver != null) {
@@ -106,7 +107,7 @@ public final class Twin {
     machines = newCode;
     reference = restore(new TwinMachine(newCode.get()), restart.view);
     used = restore(new TwinMachine(newCode.get()), restart.view);
-    restart = restartFromReference();
+    restart = restartFrom(view(reference));
   }
 
   /** Requires the reference's state of a machine that has applied the same entries in a host. */
@@ -139,8 +140,7 @@ public final class Twin {
     }
   }
 
-  private Restart restartFromReference() {
-    View view = view(reference);
+  private Restart restartFrom(View view) {
     requireNothingDropped(view);
     TwinMachine machine = restore(new TwinMachine(machines.get()), view);
     List<Place> places = Difference.between(reference.machine, machine.machine).places();

@@ -308,7 +308,7 @@ class TwinTest {
                     return added == 2 ? new State(null, added, taken) : super.state();
                   }
                 })
-        .hasMessageContainingAll("Add[queue=plum", "State.queues is null");
+        .hasMessageContainingAll("Add[queue=plum", "State.queues is null", "its codec refuses");
   }
 
   @Test
