@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import dev.balsa.raft.service.codec.DerivedCodecs;
+import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.codec;
 
+import dev.balsa.raft.service.Codec;
 import java.io.DataInputStream;
 import java.math.BigDecimal;
 import java.math.BigInteger;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.codec;
 
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** The primitives that codecs, log entries and session rows share. */
 @NullMarked
-final class Encoding {
+public final class Encoding {
   /**
    * Per thread, so that it reaches a derived codec through any codec that a user wraps around it.
    */
@@ -33,18 +33,18 @@ final class Encoding {
   }
 
   /** Returns the previous version, which the caller must restore. */
-  static int swapVersion(int version) {
+  public static int swapVersion(int version) {
     int[] current = VERSION.get();
     int previous = current[0];
     current[0] = version;
     return previous;
   }
 
-  interface Content {
+  public interface Content {
     void writeTo(DataOutputStream out) throws IOException;
   }
 
-  static byte[] bytes(Content content) {
+  public static byte[] bytes(Content content) {
     Output bytes = new Output();
     try {
       content.writeTo(new DataOutputStream(bytes));
@@ -54,12 +54,12 @@ final class Encoding {
     return bytes.finish();
   }
 
-  static void writeBytes(byte[] value, DataOutputStream out) throws IOException {
+  public static void writeBytes(byte[] value, DataOutputStream out) throws IOException {
     out.writeInt(value.length);
     out.write(value);
   }
 
-  static byte[] readBytes(DataInputStream in) throws IOException {
+  public static byte[] readBytes(DataInputStream in) throws IOException {
     int length = readCount(in);
     // Allocates as data arrives, so a corrupt length cannot exhaust the heap.
     byte[] value = in.readNBytes(length);
@@ -69,7 +69,7 @@ final class Encoding {
     return value;
   }
 
-  static int readCount(DataInputStream in) throws IOException {
+  public static int readCount(DataInputStream in) throws IOException {
     int count = in.readInt();
     if (count < 0) {
       throw new IOException("negative length " + count);
@@ -77,7 +77,7 @@ final class Encoding {
     return count;
   }
 
-  static void writeString(String value, DataOutputStream out) throws IOException {
+  public static void writeString(String value, DataOutputStream out) throws IOException {
     ByteBuffer utf8;
     try {
       // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
@@ -90,17 +90,17 @@ final class Encoding {
     writeBytes(bytes, out);
   }
 
-  static String readString(DataInputStream in) throws IOException {
+  public static String readString(DataInputStream in) throws IOException {
     return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(readBytes(in))).toString();
   }
 
-  static void requireEnd(InputStream in) throws IOException {
+  public static void requireEnd(InputStream in) throws IOException {
     if (in.read() >= 0) {
       throw new IOException("bytes are left over after the value");
     }
   }
 
-  static void requireVersion(String what, int version, int supported) throws IOException {
+  public static void requireVersion(String what, int version, int supported) throws IOException {
     if (version != supported) {
       throw new IOException(
           "%s has format version %s, but this release reads version %s; a newer release or an untyped state machine wrote it"
@@ -110,8 +110,8 @@ final class Encoding {
 
   /** This and {@link Output} are for one thread. The JDK's streams take a lock for each byte. */
   @SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
-  static final class Input extends ByteArrayInputStream {
-    Input(byte[] bytes) {
+  public static final class Input extends ByteArrayInputStream {
+    public Input(byte[] bytes) {
       super(bytes);
     }
 

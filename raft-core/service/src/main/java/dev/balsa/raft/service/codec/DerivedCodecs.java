@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.codec;
 
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shape.Kind;
@@ -31,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives codecs by reflection. The formats are in docs/6-internals/session-format.md. */
 @NullMarked
-final class DerivedCodecs {
+public final class DerivedCodecs {
   private static final int MAX_QUOTED_NAME = 64;
 
   /** The types being derived, to detect recursion. */
@@ -42,7 +44,7 @@ final class DerivedCodecs {
 
   private DerivedCodecs() {}
 
-  static <T> Codec<T> of(Class<T> type) {
+  public static <T> Codec<T> of(Class<T> type) {
     if (type == Void.class) {
       // The session table stores a null result by itself, so nothing is ever encoded.
       String why = "Void is only for results; use an empty record for a command or state";
@@ -60,14 +62,14 @@ final class DerivedCodecs {
   }
 
   /** {@link Shape#OPAQUE} unless the codec is derived from a record, sealed interface or enum. */
-  static Shape shapeOf(Codec<?> codec) {
+  public static Shape shapeOf(Codec<?> codec) {
     return codec instanceof Root<?> root && root.derived.shape.kind() != Kind.SCALAR
         ? root.derived.shape
         : Shape.OPAQUE;
   }
 
   /** Whether Balsa has made this codec, so that equal values are known to give equal bytes. */
-  static boolean isDerivedOrBuiltIn(Codec<?> codec) {
+  public static boolean isDerivedOrBuiltIn(Codec<?> codec) {
     return codec instanceof Root || List.of(Codec.LONG, Codec.STRING, Codec.BYTES).contains(codec);
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service;
+package dev.balsa.raft.service.codec;
 
+import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
