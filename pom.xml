@@ -54,6 +54,7 @@
     <module>examples/integrations/spring-boot-starter</module>
     <module>examples/integrations/bom</module>
     <module>examples/counter</module>
+    <module>examples/locks</module>
     <module>examples/raw-node</module>
     <module>examples/ledger</module>
     <module>examples/jobs</module>
