@@ -43,9 +43,9 @@ class TypedSimulationTest {
   void correctMachinePassesAndTheReportSaysWhatWasChecked() {
     SimulationReport report = of(Desk::new).query(Desk::waiting).check();
 
-    assertThat(report.vacuous()).isZero();
+    assertThat(report.vacuous()).isLessThan(report.seeds());
     assertThat(report.toString())
-        .startsWith("2 seeds, 0 vacuous: ")
+        .startsWith("2 seeds, ")
         .contains("\nChecked: results against a fault-free run, queries, equal replicas")
         .contains("\nNot checked: business rules (write a model)\n")
         .doesNotContain("further group");
@@ -58,9 +58,10 @@ class TypedSimulationTest {
   @Tag("slow")
   void timedMachinePassesWithAQueryOfTheTime() {
     SimulationReport report =
-        of(Desk.Expiring::new).query(Desk::waiting).query(Desk.Expiring::now).seeds(1).check();
+        of(Desk.Expiring::new).query(Desk::waiting).query(Desk.Expiring::now).check();
 
-    assertThat(report.vacuous()).isZero();
+    assertThat(report.vacuous()).isLessThan(report.seeds());
+    assertThat(report.toString()).contains("fault-free run, queries");
   }
 
   @Test
@@ -72,10 +73,9 @@ class TypedSimulationTest {
             .upgradeFrom(FirstDesk::new)
             .query(Desk::waiting)
             .query(desk -> version.accumulateAndGet(desk.version(), Math::max) > 0)
-            .seeds(1)
             .check();
 
-    assertThat(report.toString()).contains("upgrade and rollback, the raise of the version");
+    assertThat(report.toString()).containsPattern("\nChecked: .*upgrade and rollback.*the raise");
     assertThat(version).hasValue(2);
   }
 

@@ -2,6 +2,7 @@
 package dev.balsa.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.checker.Model;
 import dev.balsa.raft.service.Applied;
@@ -15,11 +16,14 @@ import dev.balsa.raft.simulator.Service;
 import dev.balsa.raft.simulator.ShardedService;
 import dev.balsa.raft.simulator.ShardedSimulation;
 import dev.balsa.raft.simulator.Simulation;
+import dev.balsa.raft.simulator.SimulationFailure;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.TypedSimulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +33,7 @@ class SimulatedMigrationTest {
   private static final int SEEDS = Integer.getInteger("seeds", 1);
 
   /** Version 2 counts in cents, so every result shows whether the migration has run once. */
-  private static final class Balance extends JdbcMachine<Long, Long> implements Versioned {
+  private static class Balance extends JdbcMachine<Long, Long> implements Versioned {
     private final int supported;
 
     Balance(int supported) {
@@ -125,6 +129,65 @@ class SimulatedMigrationTest {
             .check();
     assertThat(report.faults()).containsKey("raise");
     assertThat(report.acknowledged()).isPositive();
+  }
+
+  private static TypedSimulation<Long, Long, Balance> withoutModel(Supplier<Balance> machines) {
+    return Simulation.of(machines, Codec.LONG, chance -> chance.between(1, 3))
+        .query(Balance::amount)
+        .duration(Duration.ofSeconds(10))
+        .seeds(SEEDS);
+  }
+
+  @Test
+  void anUpgradeOfOneGroupNeedsNoModel() {
+    SimulationReport report =
+        withoutModel(() -> new Balance(2))
+            .upgradeFrom(() -> new Balance(1))
+            .seeds(2 * SEEDS)
+            .check();
+    assertThat(report.toString())
+        .containsPattern("\nChecked: .*equal replicas, upgrade and rollback");
+  }
+
+  @Test
+  void aMigrationThatTheRowsRefuseFailsTheSeed() {
+    class Capped extends Balance {
+      Capped() {
+        super(2);
+      }
+
+      @Override
+      public List<Migration> migrations() {
+        return List.of(
+            Migration.sql(
+                2,
+                "CREATE TABLE cents (amount INTEGER CHECK (amount < 2))",
+                "INSERT INTO cents SELECT amount FROM balance"));
+      }
+    }
+    assertThatThrownBy(
+            withoutModel(Capped::new).upgradeFrom(() -> new Balance(1)).faults(Faults.none())
+                ::check)
+        .isInstanceOf(SimulationFailure.class)
+        .hasMessageContainingAll("the migration to version 2 fails", "CHECK");
+  }
+
+  @Test
+  void aLocalClockInARowFailsTheSeedAndShowsTheRows() {
+    class Clocked extends Balance {
+      Clocked() {
+        super(1);
+      }
+
+      @Override
+      protected Long apply(Long amount, long index) {
+        update("INSERT INTO balance VALUES (?)", System.nanoTime());
+        return amount;
+      }
+    }
+    assertThatThrownBy(withoutModel(Clocked::new)::check)
+        .isInstanceOf(SimulationFailure.class)
+        .hasMessageContainingAll("different states", "balance|", "local clock");
   }
 
   /** Its model begins in cents. */

@@ -381,6 +381,22 @@ public abstract class MachineContract<
   }
 
   @Test
+  @Tag("slow")
+  void agreesWithItsRunWithoutFaults() {
+    SimulationReport report =
+        Simulation.of(
+                this::machine,
+                Visit.CODEC,
+                chance ->
+                    new Visit("u" + chance.below(5), Duration.ofMillis(chance.between(1, 900))))
+            .query(machine -> machine.visits("u1"))
+            .duration(Duration.ofSeconds(5))
+            .seeds(Integer.getInteger("seeds", 1))
+            .check();
+    assertThat(report.toString()).contains("queries, equal replicas");
+  }
+
+  @Test
   void isLinearizableInAFewShortSeeds() {
     Simulation<?> simulation =
         Simulation.of(new VisitService())

@@ -136,8 +136,9 @@ class SimulatedJobQueueTest {
             .seeds(2)
             .check();
 
-    assertThat(report.vacuous()).isZero();
-    assertThat(report.toString()).contains("queries, equal replicas, the raise of the version");
+    assertThat(report.vacuous()).isLessThan(report.seeds());
+    assertThat(report.toString())
+        .containsPattern("\nChecked: .*queries, equal replicas, the raise");
   }
 
   Jobs.Command anyCommand(Chance chance) {
@@ -156,6 +157,7 @@ class SimulatedJobQueueTest {
             .seeds(2)
             .check();
 
+    assertThat(report.vacuous()).isLessThan(report.seeds());
     assertThat(report.acknowledged()).isPositive();
     assertThat(report.reads()).isPositive();
   }

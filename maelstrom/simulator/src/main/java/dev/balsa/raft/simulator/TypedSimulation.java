@@ -81,7 +81,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
         Simulation.<Applied<R>>of(machines)
             .preset()
             .seeds(20)
-            .duration(Duration.ofSeconds(30))
+            .duration(Duration.ofSeconds(20))
             .clients(8);
     this.current = new Rollout.Code<>(machines, versionOf(machines));
     this.lowestVersion = sampleLowestVersion();
@@ -201,7 +201,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     return this;
   }
 
-  /** For how much simulated time each run injects faults; up to 24 hours, by default 30 s. */
+  /** For how much simulated time each run injects faults; up to 24 hours, by default 20 s. */
   public TypedSimulation<C, R, M> duration(Duration time) {
     settings.duration(time);
     return this;

@@ -119,10 +119,12 @@ public final class Rollout<R> {
       if (world.isOpen()) {
         outdated.get(chance.below(outdated.size())).close();
       }
-    } else if (version >= stage.version()) {
-      stages.remove();
-    } else if (!up.isEmpty()) {
+    } else if (version < stage.version() && !up.isEmpty()) {
       raise(world, up.get(chance.below(up.size())), stage.version());
+    } else if (version >= stage.version() && world.figures().acknowledged() > 0) {
+      // Without a command, newer code would take the group for new, and migrate before the
+      // rollback.
+      stages.remove();
     }
     if (!isComplete()) {
       long delay = world.isOpen() ? stepNanos : Math.min(stepNanos, MAX_HEALED_STEP_NANOS);

@@ -16,33 +16,60 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ServiceClients<R> extends Clients<SimulatedMember<R>> {
+  /** How many operations are to succeed in a run: enough not to be vacuous, and few more. */
+  private static final long OPERATIONS = 400;
+
+  /** A shorter run cannot finish that many between its faults, and keeps the usual pace. */
+  private static final long MIN_PACED_NANOS = 10_000_000_000L;
+
+  private static final long USUAL_PACED_NANOS = 30_000_000_000L;
+
+  /** A longer run has the pace of this one. */
+  private static final long MAX_PACED_NANOS = 66_000_000_000L;
+
   private static final Pace PACE = new Pace(32, 500, 1_000);
+  private static final Pace HURRIED_PACE = new Pace(32, 50, 300);
 
   /** Some pauses are long, so that snapshots and restarts fall between the attempts. */
   private static final Operation.Retries RETRIES =
       new Operation.Retries(Integer.MAX_VALUE, 5, 3_000, 5);
 
+  private static final Operation.Retries HURRIED_RETRIES =
+      new Operation.Retries(Integer.MAX_VALUE, 5, 300, 5);
+
   /** How many questions are drawn in search of a read, or of a command. */
   private static final int MAX_DRAWS = 1_000;
 
   private final World<R> world;
+  private final Operation.Retries retries;
   private final long nanosPerOperation;
   private final Map<Long, Long> sequences = new TreeMap<>();
   private long lastClient;
   private boolean isQuiet;
 
-  ServiceClients(World<R> world, int count, long nanosPerOperation) {
-    super(world, PACE);
+  ServiceClients(World<R> world) {
+    super(world, isHurried(world.setup()) ? HURRIED_PACE : PACE);
+    World.Setup<R> setup = world.setup();
     this.world = world;
-    this.lastClient = count;
-    this.nanosPerOperation = nanosPerOperation;
+    this.lastClient = setup.clients();
+    this.retries = isHurried(setup) ? HURRIED_RETRIES : RETRIES;
+    long least = isHurried(setup) ? MIN_PACED_NANOS : USUAL_PACED_NANOS;
+    this.nanosPerOperation =
+        Math.min(Math.max(setup.durationNanos(), least), MAX_PACED_NANOS) / OPERATIONS;
+  }
+
+  /** Whether the usual pauses would leave the run vacuous. A focus brings further clients. */
+  private static boolean isHurried(World.Setup<?> setup) {
+    return setup.focus() == Focus.NONE
+        && setup.durationNanos() >= MIN_PACED_NANOS
+        && setup.durationNanos() < USUAL_PACED_NANOS;
   }
 
   @Override
   protected ServiceCall<R> next(SeededRandom own, long client, SimulatedMember<R> at) {
     Question<R> question = draw(own, client);
     return new ServiceCall<>(
-        world, chance, "client " + client, question, question.isRetried() ? RETRIES : null, true);
+        world, chance, "client " + client, question, question.isRetried() ? retries : null, true);
   }
 
   @Override

@@ -49,14 +49,6 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
       Set<Feature> features,
       Wiring wiring) {}
 
-  /** How many operations are to succeed in a run: enough not to be vacuous, and few more. */
-  private static final long OPERATIONS = 400;
-
-  /** Shorter and longer runs have the pace of these. */
-  private static final long MIN_PACED_NANOS = 30_000_000_000L;
-
-  private static final long MAX_PACED_NANOS = 66_000_000_000L;
-
   /** How long it is at most until another promise is compared with the disk that is to keep it. */
   private static final long INSPECT_PROMISE_NANOS = 40_000_000_000L;
 
@@ -108,8 +100,7 @@ public final class World<R> extends Cluster<SimulatedMember<R>> {
     for (int i = 0; i < setup.members; i++) {
       add(true);
     }
-    long paced = Math.min(Math.max(setup.durationNanos, MIN_PACED_NANOS), MAX_PACED_NANOS);
-    this.clients = new ServiceClients<>(this, setup.clients, paced / OPERATIONS);
+    this.clients = new ServiceClients<>(this);
     this.operator = new Operator<>(this);
     this.shards = new Shards(this);
   }

@@ -21,10 +21,13 @@ public final class Lulls {
   private final List<Long> begins = new ArrayList<>();
 
   public Lulls(SeededRandom chance, long horizonNanos) {
-    long at = 0;
-    while ((at += chance.between(SHORTEST_GAP, LONGEST_GAP)) < horizonNanos) {
+    long at = chance.between(SHORTEST_GAP, LONGEST_GAP);
+    // Otherwise a run of 10 s would often end before its first lull.
+    long latestFirst = horizonNanos / 5 * 2;
+    at = latestFirst >= SHORTEST_GAP ? Math.min(at, latestFirst) : at;
+    while (at < horizonNanos) {
       begins.add(at);
-      at += LENGTH;
+      at += LENGTH + chance.between(SHORTEST_GAP, LONGEST_GAP);
     }
   }
 

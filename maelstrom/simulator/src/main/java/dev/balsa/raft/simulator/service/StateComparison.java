@@ -87,7 +87,7 @@ public final class StateComparison {
     String one = first.member + (isSameMember ? " (earlier)" : "");
     String other = state.member + (isSameMember ? " (now)" : "");
     String suspect = state.suspect.isEmpty() ? first.suspect : state.suspect;
-    return "%s and %s have different states after index %s%s\n  %s %s\n  %s %s\n%s"
+    return "%s and %s have different states after index %s%s\n  %s %s\n  %s %s\n%s%s"
         .formatted(
             one,
             other,
@@ -97,7 +97,8 @@ public final class StateComparison {
             first.origin,
             other,
             state.origin,
-            difference(one, first, other, state));
+            difference(one, first, other, state),
+            suspect.isEmpty() ? "\n  " + ReferenceCheck.NOT_DETERMINISTIC : "");
   }
 
   private static State read(
