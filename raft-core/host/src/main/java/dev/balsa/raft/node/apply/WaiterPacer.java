@@ -42,7 +42,7 @@ final class WaiterPacer {
 
   /** Pays for a slice that has ended now. */
   void charge(long now, long cost) {
-    if (entries() == entriesWhenQuiet) {
+    if (isQuietSince(entriesWhenQuiet)) {
       return;
     }
     long price = cost * SHARE_DIVISOR;
@@ -59,11 +59,16 @@ final class WaiterPacer {
   }
 
   void onPaused(long now) {
-    if (now - pausedAt >= quietNanos && entries() == entriesBeforePause) {
+    if (now - pausedAt >= quietNanos && isQuietSince(entriesBeforePause)) {
       entriesWhenQuiet = entriesBeforePause;
       resumeAt = now;
       context.waitersPaidUntil.accumulateAndGet(now, Math::min);
     }
+  }
+
+  /** Commands that wait for a slow disk count as load too. */
+  private boolean isQuietSince(long entriesBefore) {
+    return entries() == entriesBefore && context.gate.bytes() == 0;
   }
 
   private long entries() {

@@ -181,7 +181,8 @@ public final class Waiters {
     }
     long now = context.clock.nanoTime();
     context.metrics.waiterNanos.add(now - start);
-    pacer.charge(now, now - start + answers * ANSWER_NANOS);
+    // On a test clock that stands still, a pause would never end.
+    pacer.charge(now, now == start ? 0 : now - start + answers * ANSWER_NANOS);
     scheduleSlice();
   }
 
