@@ -19,9 +19,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -153,6 +155,13 @@ public final class LocalCluster<C, R, M extends TypedMachine<C, R>> implements A
     List<RaftNode<Applied<R>>> running =
         runs.values().stream().filter(Run::isRunning).map(Run::node).toList();
     return running.isEmpty() ? List.of(node(1)) : running;
+  }
+
+  /** A {@link RaftNode#readWhen} on this member. It is not repeated, so a stop fails it. */
+  public <T extends @Nullable Object> CompletableFuture<T> readWhen(
+      long id, Function<? super M, T> query, Predicate<? super T> condition, Duration timeout) {
+    Run<R, M> run = run(id);
+    return run.node().readWhen(() -> query.apply(run.machine()), condition, timeout);
   }
 
   /** A linearizable read on this member, repeated while it is refused for a passing reason. */

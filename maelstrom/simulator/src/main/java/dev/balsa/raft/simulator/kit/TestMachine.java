@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -169,6 +170,26 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
   /** As {@link #apply}, with an {@linkplain TypedClient#proposeOnce idempotency key}. */
   public Applied<R> applyOnce(String key, C command) {
     return await(client().withRetryTime(Duration.ZERO).proposeOnce(key, command));
+  }
+
+  /**
+   * Begins a {@link RaftNode#readWhen}, whose first answer is the current one. Pass its future to
+   * {@link #await} after the commands or the {@link #advance} that should end it. A restart fails
+   * it.
+   */
+  public <T extends @Nullable Object> CompletableFuture<T> readWhen(
+      Function<? super M, T> query, Predicate<? super T> condition, Duration timeout) {
+    M machine = running().machine();
+    CompletableFuture<Boolean> begun = new CompletableFuture<>();
+    Supplier<T> read =
+        () -> {
+          begun.complete(true);
+          return query.apply(machine);
+        };
+    CompletableFuture<T> waiter = node().readWhen(read, condition, timeout);
+    var unused = waiter.whenComplete((answer, refusal) -> begun.complete(true));
+    await(begun);
+    return waiter;
   }
 
   /** Runs a query as {@link RaftNode#read} does, and throws what it throws. */
