@@ -67,6 +67,8 @@ final class Hunt {
           "durable",
           "sleep",
           "sleep",
+          "wait",
+          "sleep",
           "lease",
           "leases",
           "version",
