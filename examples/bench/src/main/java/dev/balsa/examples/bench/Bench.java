@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | check | cluster | cold-start | memory | links | failover | restart",
+        "core | wal | library | groups | state | check | watch | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -30,7 +30,8 @@ import picocli.CommandLine.Spec;
       MemoryCommand.class,
       RestartCommand.class,
       StateCommand.class,
-      WalCommand.class
+      WalCommand.class,
+      WatchCommand.class
     })
 public final class Bench implements Runnable {
   @Spec private CommandSpec spec;
@@ -69,8 +70,8 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: core, wal, library, groups, state, check, cluster, cold-start, memory,"
-            + " links, failover or restart");
+        "say what to measure: core, wal, library, groups, state, check, watch, cluster, cold-start,"
+            + " memory, links, failover or restart");
   }
 
   /** As the jar's manifest has it. */

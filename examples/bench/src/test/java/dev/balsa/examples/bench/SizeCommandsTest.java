@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code bench groups} and {@code bench state} at sizes too small to say anything about speed. */
+/** The benchmarks that compare sizes, at sizes too small to say anything about speed. */
 @Timeout(300)
 class SizeCommandsTest {
   @TempDir private Path directory;
@@ -30,6 +30,16 @@ class SizeCommandsTest {
     Matcher found = Pattern.compile(Pattern.quote(text) + " *([0-9.]+)").matcher(out.toString());
     assertThat(found.find()).as("%s in %s", text, out).isTrue();
     return Double.parseDouble(found.group(1));
+  }
+
+  @Test
+  @Tag("e2e")
+  void watchersGetTheLastWriteOfTheirKeyOnTheHeapAndOnSqlite() {
+    int status = run("watch", "--dir=" + directory, "--watchers=50", "--rounds=1", "--millis=50");
+    assertThat(status).as(err.toString()).isZero();
+    assertThat(after("heap: writes with / without")).isPositive();
+    assertThat(after("sqlite: watcher / write")).isPositive();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
