@@ -18,6 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -100,6 +101,18 @@ class WatchTest extends RemoteFixture {
     assertThat(subscription).isCancelled();
     awaitParked(server, 0);
     assertThatThrownBy(watch::next).hasMessageContaining("closed");
+  }
+
+  @Test
+  void theManualsExampleWaitsForAThreshold() throws Exception {
+    var client = client(single(builder -> builder).address);
+    client.propose(2L).get();
+    var unused = client.propose(3L);
+    Watch<Long> watch = client.watch("total");
+    long current = watch.next().get();
+    long large = watch.until(total -> total >= 5).orTimeout(1, TimeUnit.MINUTES).get();
+    assertThat(current).isIn(2L, 5L);
+    assertThat(large).isEqualTo(5);
   }
 
   @Test

@@ -159,6 +159,8 @@ record BalsaProperties(
    * @param maxMessageBytes Largest request or reply.
    * @param maxConnections Most client connections.
    * @param maxRequests Most requests in flight.
+   * @param maxWatches Most watches that wait for a change.
+   * @param maxWatchBytes Memory for those watches.
    * @param memoryBytes Memory for all clients' requests and responses; by default a quarter of the
    *     maximum heap.
    * @param sessionSharePercent Part of a group's session table that one caller may take; 100, or 50
@@ -176,6 +178,8 @@ record BalsaProperties(
       @DefaultValue("4MB") DataSize maxMessageBytes,
       @DefaultValue("1024") int maxConnections,
       @DefaultValue("8192") int maxRequests,
+      @DefaultValue("8192") int maxWatches,
+      @DefaultValue("64MB") DataSize maxWatchBytes,
       @Nullable DataSize memoryBytes,
       @Nullable Integer sessionSharePercent,
       @DefaultValue("false") boolean bindSessions) {
@@ -200,7 +204,9 @@ record BalsaProperties(
       return server
           .maxMessageBytes(intBytes("maxMessageBytes", maxMessageBytes))
           .maxConnections(maxConnections)
-          .maxRequests(maxRequests);
+          .maxRequests(maxRequests)
+          .maxWatches(maxWatches)
+          .maxWatchBytes(maxWatchBytes.toBytes());
     }
   }
 

@@ -96,6 +96,8 @@ final class RemoteFactory {
     checkLimit("max-message-bytes", remote.maxMessageBytes().toBytes(), 32 << 20);
     checkLimit("max-connections", remote.maxConnections(), Integer.MAX_VALUE);
     checkLimit("max-requests", remote.maxRequests(), Integer.MAX_VALUE);
+    checkLimit("max-watches", remote.maxWatches(), Integer.MAX_VALUE);
+    checkLimit("max-watch-bytes", remote.maxWatchBytes().toBytes(), Long.MAX_VALUE);
     Integer share = remote.sessionSharePercent();
     if (share != null) {
       checkLimit("session-share-percent", share, 100);
@@ -126,7 +128,7 @@ final class RemoteFactory {
     }
   }
 
-  private static void checkLimit(String name, long value, int max) {
+  private static void checkLimit(String name, long value, long max) {
     require(
         value >= 1 && value <= max,
         "balsa.remote." + name,

@@ -103,6 +103,12 @@ class PropertiesTest extends Applications {
           members,
           "balsa.remote.bind=" + address,
           "balsa.remote.max-requests=0");
+      assertRefused(
+          OneGroup.class,
+          "balsa.remote.max-watches: ",
+          members,
+          "balsa.remote.bind=" + address,
+          "balsa.remote.max-watches=0");
     }
     start(OneGroup.class, members).close();
     assertRefused(
