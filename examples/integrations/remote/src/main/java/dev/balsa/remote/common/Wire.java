@@ -26,7 +26,7 @@ public final class Wire {
   /** A batch of responses is sent when it reaches this size. */
   public static final int RESPONSE_BATCH_BYTES = 64 << 10;
 
-  /** The longest that a server parks a watch which sets no timeout. The shortest is half of it. */
+  /** The longest that a server parks a watch. One without a timeout stays at least half of it. */
   public static final Duration MAX_WATCH_TIME = Duration.ofMinutes(2);
 
   private static final Pattern ADDRESS =

@@ -154,9 +154,10 @@ final class ServerWatches {
         answer.encoded());
   }
 
-  private static Duration timeoutOf(WatchRequest watch) {
+  static Duration timeoutOf(WatchRequest watch) {
     if (watch.hasTimeoutMillis()) {
-      return Duration.ofMillis(watch.getTimeoutMillis());
+      // The authorizer is asked once per call, so a call must not outlast a revoked right for long.
+      return Duration.ofMillis(Math.min(watch.getTimeoutMillis(), Wire.MAX_WATCH_TIME.toMillis()));
     }
     // All end on a full minute of this server. Scattered renewals would keep the group awake.
     long minute = Wire.MAX_WATCH_TIME.toNanos() / 2;
