@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Small worlds of the real core. docs/6-internals/testing.md says how to explore larger ones. */
+/** Small worlds of the real core. The module's README.md says how to explore larger ones. */
 class ExplorerTest {
   static List<Bounds> smallWorlds() {
     return List.of(
