@@ -199,6 +199,8 @@ public final class OrderedSession<C, T> {
         entry = queue.nextOutcome(channel::nanoTime)) {
       entry.complete();
     }
+    // The window has moved. The thread that brought the result may have found it still full.
+    send();
     if (queue.tryFinish()) {
       forward(guarded(channel::close), closed);
     }
