@@ -353,6 +353,9 @@ final class PeerLink {
       old.close();
       // What was on the way may be lost; without a word the leader would wait for its answers.
       reportUnreachable();
+      if (!closed) {
+        execute(() -> wiring.listener().onDisconnected(id));
+      }
     }
   }
 

@@ -488,6 +488,12 @@ public interface Transport extends AutoCloseable {
     void onUnreachable(long peer);
 
     /**
+     * The connection to this peer has ended, so its last messages may be lost. Without this call, a
+     * command that was forwarded on it can wait for the request timeout.
+     */
+    default void onDisconnected(long peer) {}
+
+    /**
      * This peer's process has ended: its machine answers, but nobody listens at its address. May be
      * told with each attempt to connect. A transport that cannot tell need not; others then wait
      * for the election timeout.

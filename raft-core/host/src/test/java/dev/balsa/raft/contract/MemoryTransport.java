@@ -208,6 +208,7 @@ public final class MemoryTransport implements Transport {
       peer.unreachable = true;
     }
     listener.onUnreachable(message.to());
+    listener.onDisconnected(message.to());
   }
 
   /** The other end, after a handshake if there is no connection; null if it cannot be reached. */

@@ -22,8 +22,8 @@ public final class Broadcast {
     /** The transport drops messages to this peer. */
     void onUnreachable(long peer);
 
-    /** This peer has opened a connection. What it sent on an earlier one may be lost. */
-    void onConnected(long peer);
+    /** A connection to or from this peer has ended, and its last messages may be lost. */
+    void onConnectionLost(long peer);
 
     /** This peer's process has ended. */
     void onGone(long peer);

@@ -373,7 +373,6 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     if (isLeader()) {
       core.unreachable(peer);
     }
-    onConnectionLost(peer);
   }
 
   /** Messages to or from this peer may have been lost. */

@@ -258,7 +258,7 @@ public final class HostLoop implements Agent, Broadcast.Receiver {
   }
 
   @Override
-  public void onConnected(long peer) {
+  public void onConnectionLost(long peer) {
     tellGroups(group -> group.onConnectionLost(peer));
   }
 

@@ -251,6 +251,11 @@ public final class PeerGate implements Transport.Listener {
   }
 
   @Override
+  public void onDisconnected(long peer) {
+    context.loops.post(loop -> loop.onConnectionLost(peer));
+  }
+
+  @Override
   public void onGone(long peer) {
     context.loops.post(loop -> loop.onGone(peer));
   }
@@ -380,7 +385,7 @@ public final class PeerGate implements Transport.Listener {
       return RefusedHandshake.of(HandshakeRefusal.NOT_ALLOWED);
     }
     ownRefusals.onCompany();
-    context.loops.post(loop -> loop.onConnected(from.id()));
+    context.loops.post(loop -> loop.onConnectionLost(from.id())); // this may replace one
     context.control.add(
         Task.of(
             () -> {
