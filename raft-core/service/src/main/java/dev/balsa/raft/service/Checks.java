@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
@@ -115,7 +116,9 @@ final class Checks implements CheckControl {
       @Override
       public void writeTo(OutputStream out) throws IOException {
         try {
-          state.writeTo(out);
+          // The view may be the machine's snapshot(), whose maps earlier releases sort. Their order
+          // may also differ harmlessly between replicas, and must not make one odd.
+          SnapshotMode.writeSorted(state, out);
         } catch (IOException | RuntimeException e) {
           reportCorruption(e);
           throw e;

@@ -183,6 +183,26 @@ class DerivedStateCheckTest {
   }
 
   @Test
+  void theOrderOfAMapDoesNotCountIfTheCanonicalStateIsTheSnapshot() {
+    class BySnapshot extends Machine implements Checked {
+      BySnapshot() {
+        super(DERIVED);
+      }
+
+      @Override
+      public Snapshot canonicalState() {
+        return snapshot();
+      }
+    }
+    start(4, id -> new BySnapshot());
+    for (long id = 1; id <= 3; id++) {
+      machine(id).values.put(id == 1 ? "a" : "b", 0L);
+      machine(id).values.put(id == 1 ? "b" : "a", 0L);
+    }
+    assertThat(check().verdict()).isEqualTo(Verdict.EQUAL);
+  }
+
+  @Test
   void theSessionsAreComparedEvenIfTheStateCannotBeViewedOrEncoded() {
     start();
     machine(1).isBroken = true;
