@@ -6,6 +6,7 @@ import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -16,6 +17,8 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.Spliterator;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +57,11 @@ final class Difference {
   /** The first differing value, and the first differing order. */
   List<Place> places() {
     return Stream.concat(Stream.ofNullable(value), Stream.ofNullable(order)).toList();
+  }
+
+  /** The first differing order. */
+  @Nullable Place order() {
+    return order;
   }
 
   /** False also if a part could not be compared. */
@@ -99,11 +107,17 @@ final class Difference {
           path, new ArrayList<>(one), new ArrayList<>(other), one instanceof PriorityQueue);
     } else if (expected instanceof Optional<?> one && actual instanceof Optional<?> other) {
       compare(path, one.orElse(null), other.orElse(null));
+    } else if (expected instanceof AtomicReference<?> one
+        && actual instanceof AtomicReference<?> other) {
+      compare(path, one.get(), other.get());
     } else if (!expected.getClass().equals(actual.getClass())) {
       onValue(path, expected, actual);
     } else if (expected.getClass().isArray()) {
       compareLists(path, elements(expected), elements(actual), false);
-    } else if (expected instanceof Number || expected instanceof CharSequence) {
+    } else if (expected instanceof Number
+        || expected instanceof CharSequence
+        || expected instanceof AtomicBoolean
+        || expected instanceof BitSet) {
       // By text, because AtomicLong and StringBuilder do not define equals.
       if (!expected.toString().equals(actual.toString())) {
         onValue(path, expected, actual);

@@ -7,6 +7,7 @@ import dev.balsa.raft.simulator.service.Difference.Place;
 import dev.balsa.raft.simulator.service.TwinMachine.Result;
 import dev.balsa.raft.simulator.service.TwinMachine.View;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -23,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  *       like a running member that installs a snapshot.
  * </ul>
  *
+ * <p>If an entry leaves the restarted machine with another order than the reference, it is kept as
+ * the <i>reordered</i> machine, and gets the later entries too. For example, a {@code TreeMap} that
+ * was restored as a linked map has the wrong order only after an insert, which only a still later
+ * command may show. A new restore would hide that.
+ *
  * <p>A difference throws an {@link AssertionError} for the user, after which the twin is unusable.
  *
  * <p><b>Threads.</b> One at a time.
@@ -31,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class Twin {
   private static final String OUTSIDE_INPUT =
       "apply depends on something outside the state, such as the local clock, a random number, a static field or the order of a hash table";
+  private static final String UNSEEN_LOSS =
+      "a restore changes a collection's class or comparator, the order of ties in a PriorityQueue, or a field that is not compared, such as a transient one or a Random";
   private static final String NOT_CLEARED =
       "restoreState does not clear the old state. It also runs on a machine that is in use, so it must replace every field";
 
@@ -39,6 +47,7 @@ public final class Twin {
   private TwinMachine reference;
   private TwinMachine used;
   private Restart restart;
+  private @Nullable Reordered reordered;
 
   /** What the last entry was, such as "index 7, Take[]". */
   private String step = "the start";
@@ -50,6 +59,9 @@ public final class Twin {
    *     field may be a cache; it explains a later difference
    */
   private record Restart(View view, TwinMachine machine, List<Place> places) {}
+
+  /** A machine that has restored some entries ago, and the order that differs in it. */
+  private record Reordered(TwinMachine machine, Place order) {}
 
   /** Starts from an empty state. The supplier is called for each entry. */
   public Twin(Supplier<? extends TypedMachine<?, ?>> machines) {
@@ -91,6 +103,7 @@ public final class Twin {
 
     String lost = explain(restart.places);
     requireSameRun(restart.machine, expected, restart.machine.tryApply(index, entry), lost);
+    followReordered(index, entry, expected);
     restart = restartFrom(after);
 
     // Last, because a field that is missing shows here too, and has a better explanation above.
@@ -101,10 +114,27 @@ public final class Twin {
     requireSameResult(expected, first, kept);
   }
 
+  private void followReordered(long index, byte[] entry, Result expected) {
+    if (reordered != null) {
+      TwinMachine machine = reordered.machine;
+      requireSameRun(machine, expected, machine.tryApply(index, entry), explain(reordered));
+      reordered = ifReordered(machine);
+    }
+    if (reordered == null) {
+      reordered = ifReordered(restart.machine);
+    }
+  }
+
+  private @Nullable Reordered ifReordered(TwinMachine machine) {
+    Place order = Difference.between(reference.machine, machine.machine).order();
+    return order == null ? null : new Reordered(machine, order);
+  }
+
   /** Continues with other code, as a member does that restarts from its snapshot. */
   public void upgrade(Supplier<? extends TypedMachine<?, ?>> newCode) {
     step = "the change of code";
     machines = newCode;
+    reordered = null;
     reference = restore(new TwinMachine(newCode.get()), restart.view);
     used = restore(new TwinMachine(newCode.get()), restart.view);
     restart = restartFrom(view(reference));
@@ -127,14 +157,30 @@ public final class Twin {
     if (answer instanceof TypedMachine<?, ?>) {
       return;
     }
-    Object other = restart.machine.read(query, epochMillis);
-    for (Place place : Difference.between(answer, other).places()) {
+    requireSameAnswer(
+        answer,
+        restart.machine.read(query, epochMillis),
+        restart.places,
+        explain(restart.places) + ". Mark a field transient if it is not replicated");
+    if (reordered != null) {
+      Object other = reordered.machine.read(query, epochMillis);
+      requireSameAnswer(answer, other, List.of(reordered.order), explain(reordered));
+    }
+  }
+
+  /** Fails if the answers differ, and one of the differing {@code fields} can explain that. */
+  private void requireSameAnswer(
+      @Nullable Object expected, @Nullable Object actual, List<Place> fields, String mistake) {
+    if (Objects.equals(expected, actual)) {
+      return; // such as maps in another order
+    }
+    for (Place place : Difference.between(expected, actual).places()) {
       // An answer may be copied from a hash table, whose order is not part of the state.
-      if (!place.isOrder() && !restart.places.isEmpty()) {
+      if (fields.stream().anyMatch(field -> field.isOrder() || !place.isOrder())) {
         throw failure(
             "a read's answer has %s after a restore, but %s without one"
                 .formatted(place.actual(), place.expected()),
-            explain(restart.places) + ". Mark a field transient if it is not replicated",
+            mistake,
             null);
       }
     }
@@ -219,7 +265,7 @@ public final class Twin {
 
   private static String explain(List<Place> places) {
     return places.isEmpty()
-        ? OUTSIDE_INPUT
+        ? OUTSIDE_INPUT + "; or " + UNSEEN_LOSS
         : String.join("; or ", places.stream().map(Twin::explain).toList());
   }
 
@@ -231,6 +277,12 @@ public final class Twin {
         ? "an order is lost: %s. Copy it with an ordered type, such as LinkedHashMap, in both state() and restoreState; Map.copyOf, Set.copyOf and hash tables lose it"
             .formatted(fact)
         : "a field is missing from state() or restoreState: " + fact;
+  }
+
+  private static String explain(Reordered reordered) {
+    Place order = reordered.order;
+    return "an order is lost: after a restore and further commands, %s is %s instead of %s. restoreState must rebuild the same kind of collection, such as a TreeMap; a component that is declared as Map or Set is restored in insertion order"
+        .formatted(order.path(), order.actual(), order.expected());
   }
 
   private String explainInUsed(List<Place> places) {

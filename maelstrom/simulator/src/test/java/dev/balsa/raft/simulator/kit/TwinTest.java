@@ -21,6 +21,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Test;
@@ -189,6 +191,64 @@ class TwinTest {
         .hasMessageContaining("an order is lost");
   }
 
+  /** The restored map has the right order, but is no longer sorted. */
+  static class Sorted extends Queues {
+    Sorted() {
+      queues = new TreeMap<>();
+    }
+  }
+
+  @Test
+  void anOrderThatIsLostSomeCommandsAfterTheRestore() {
+    try (var test = TestMachine.startWithTwin(Command.CODEC, Sorted::new)) {
+      List.of("pear", "kiwi", "plum", "plum").forEach(name -> test.apply(new Add(name, name)));
+      assertThatThrownBy(() -> test.apply(new Take()))
+          .hasMessageContainingAll(
+              "returns pear after a restore, but returns kiwi without one",
+              "queues is [pear, kiwi, plum] instead of [kiwi, pear, plum]",
+              "the same kind of collection");
+    }
+  }
+
+  @Test
+  void anOrderThatOnlyAReadShows() {
+    Supplier<Queues> sorting =
+        () ->
+            new Queues() {
+              @Override
+              protected State state() {
+                return new State(new TreeMap<>(super.state().queues()), added, taken);
+              }
+            };
+    for (Supplier<Queues> machines : List.<Supplier<Queues>>of(sorting, Sorted::new)) {
+      try (var test = TestMachine.startWithTwin(Command.CODEC, machines)) {
+        List.of("pear", "kiwi").forEach(name -> test.apply(new Add(name, name)));
+        Map<String, List<String>> all = test.read(queues -> new LinkedHashMap<>(queues.queues));
+        assertThat(all).containsOnlyKeys("pear", "kiwi");
+        assertThatThrownBy(() -> test.read(queues -> List.copyOf(queues.queues.keySet())))
+            .hasMessageContainingAll("a read's answer", "an order is lost");
+      }
+    }
+  }
+
+  @Test
+  void aMissingFieldOfAnAtomicType() {
+    class Marking extends Queues {
+      final AtomicReference<AtomicBoolean> hasTaken = new AtomicReference<>(new AtomicBoolean());
+
+      @Override
+      void onTaken() {
+        hasTaken.get().set(true);
+      }
+    }
+    try (var test = TestMachine.startWithTwin(Command.CODEC, Marking::new)) {
+      test.apply(new Add("pear", "pear job"));
+      test.apply(new Take());
+      assertThatThrownBy(() -> test.read(queues -> queues.hasTaken.get().get()))
+          .hasMessageContaining("hasTaken from true to false");
+    }
+  }
+
   @Test
   void aFieldThatTheStateLacks() {
     assertFound(
@@ -278,7 +338,9 @@ class TwinTest {
                     queues.replaceAll((name, jobs) -> List.copyOf(jobs));
                   }
                 })
-        .hasMessageContaining("throws java.lang.UnsupportedOperationException after a restore");
+        .hasMessageContainingAll(
+            "throws java.lang.UnsupportedOperationException after a restore",
+            "a collection's class");
   }
 
   @Test
