@@ -62,7 +62,7 @@ class WideWorkloadTest {
   @Test
   void aUsersServiceHasTheWideWorkloadOnlyOnRequest() throws IOException {
     Profile profile = Profile.named("shards");
-    UserCode user = UserCode.load("", "usershards.LeaseService", false);
+    UserCode user = UserCode.load("", "dev.balsa.usershards.LeaseService", false);
     assertThat(new Subject(profile, 1, Duration.ofSeconds(1), user).faults()).isSameAs(SHARDS);
     assertThat(new Subject(profile, 1, Duration.ofSeconds(1), null).faults()).isNotSameAs(SHARDS);
   }
