@@ -8,7 +8,6 @@ import dev.balsa.raft.model.MembershipChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,11 +23,10 @@ class LeaderCallbackFailureTest {
   /** When a callback threw, in election timeouts. */
   private final List<Double> failures = new ArrayList<>();
 
-  private final LongConsumer broken =
-      term -> {
-        failures.add((double) cluster.nanos() / DEFAULTS.tick().toNanos() / TIMEOUT);
-        throw new IllegalStateException("the mail server is down");
-      };
+  private void callMailServer(long unusedTerm) {
+    failures.add((double) cluster.nanos() / DEFAULTS.tick().toNanos() / TIMEOUT);
+    throw new IllegalStateException("the mail server is down");
+  }
 
   private List<Long> gapsInTimeouts() {
     List<Long> gaps = new ArrayList<>();
@@ -53,8 +51,8 @@ class LeaderCallbackFailureTest {
   void theLeaderCountsTheFailureCallsLostAndTransfers() {
     TestMember next = cluster.follower();
     long term = cluster.leader().node().readyTerm() + 1;
-    next.onReady = broken;
-    next.onLost = broken;
+    next.onReady = this::callMailServer;
+    next.onLost = this::callMailServer;
     cluster.leader().node().transferLeadership(next.id);
     cluster.tick(TIMEOUT);
 
@@ -71,7 +69,7 @@ class LeaderCallbackFailureTest {
     cluster = new TestCluster(3, 1, options -> options.sleepAfterTicks(sleepAfterTicks));
     TestMember first = cluster.leader();
     cluster.tick(TIMEOUT);
-    cluster.all().forEach(member -> member.onReady = broken);
+    cluster.all().forEach(member -> member.onReady = this::callMailServer);
     first.node().transferLeadership(0);
     cluster.tick(500 * TIMEOUT);
 
@@ -94,7 +92,7 @@ class LeaderCallbackFailureTest {
   void theOnlyVoterTriesAgainInANewTermAndLosesNoCommand() {
     cluster = new TestCluster(1, 1, options -> {});
     TestMember only = cluster.member(1);
-    only.onReady = broken;
+    only.onReady = this::callMailServer;
     cluster.tickUntil(() -> !failures.isEmpty());
     List<CompletableFuture<?>> writes = new ArrayList<>();
     for (int i = 0; i < 40 * TIMEOUT; i++) {
@@ -115,7 +113,9 @@ class LeaderCallbackFailureTest {
     cluster = new TestCluster(5, 1, options -> {});
     TestMember working = cluster.leader();
     cluster.tick(TIMEOUT);
-    cluster.all().stream().filter(each -> each != working).forEach(each -> each.onReady = broken);
+    cluster.all().stream()
+        .filter(each -> each != working)
+        .forEach(each -> each.onReady = this::callMailServer);
     working.node().transferLeadership(working.id % 5 + 1);
     cluster.tick(3 * TIMEOUT);
     assertThat(failures).hasSize(4);
@@ -125,7 +125,7 @@ class LeaderCallbackFailureTest {
   @Test
   void aPriorityDoesNotReturnLeadershipAtOnce() {
     TestMember preferred = cluster.follower();
-    preferred.onReady = broken;
+    preferred.onReady = this::callMailServer;
     cluster.tick(5);
     cluster.leader().node().changeMembership(MembershipChange.none().setPriority(preferred.id, 1));
     cluster.tick(290 * TIMEOUT);
@@ -146,7 +146,7 @@ class LeaderCallbackFailureTest {
   void balancingDoesNotReturnLeadershipAtOnce() {
     cluster = new TestCluster(3, 6, options -> options.balanceLeaders(true));
     TestMember failing = cluster.member(1);
-    failing.onReady = broken;
+    failing.onReady = this::callMailServer;
     cluster.tick(50 * TIMEOUT);
     int early = failures.size();
     cluster.tick(200 * TIMEOUT);
@@ -163,7 +163,7 @@ class LeaderCallbackFailureTest {
         term -> {
           // It answers heartbeats, but cannot store its own vote.
           next.held.add("log");
-          broken.accept(term);
+          callMailServer(term);
         };
     cluster.leader().node().transferLeadership(failing.id);
     cluster.tick(20 * TIMEOUT);
@@ -173,7 +173,7 @@ class LeaderCallbackFailureTest {
   @Test
   void anExceptionOfLostHasNoOtherEffect() {
     TestMember leader = cluster.leader();
-    leader.onLost = broken;
+    leader.onLost = this::callMailServer;
     leader.node().transferLeadership(0);
     cluster.tick(TIMEOUT);
     assertThat(leader.node().metrics().leaderCallbackFailures.value()).isOne();

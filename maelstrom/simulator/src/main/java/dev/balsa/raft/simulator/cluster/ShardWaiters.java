@@ -7,6 +7,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.client.Requests;
+import dev.balsa.raft.simulator.time.MemberClock;
 import dev.balsa.raft.simulator.time.SeededRandom;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -92,12 +93,16 @@ final class ShardWaiters {
     }
 
     CompletableFuture<Long> start() {
-      startNanos = node.clock().nanoTime();
+      startNanos = nanos();
       Object key = chance.oneIn(2) ? "count" : this;
       call = node.readWhen(key, run.state()::count, this::accepts, timeout);
       var unused = call.whenComplete(this::onEnded);
       probeLater();
       return firstAnswer;
+    }
+
+    private long nanos() {
+      return ((MemberClock) node.clock()).nanos();
     }
 
     private boolean accepts(long count) {
@@ -132,7 +137,7 @@ final class ShardWaiters {
             Property.OUTCOMES,
             "a waiter times out although its condition holds");
         safety.require(
-            node.clock().nanoTime() - startNanos >= timeout.toNanos(),
+            nanos() - startNanos >= timeout.toNanos(),
             Property.OUTCOMES,
             "a waiter times out early");
       }

@@ -7,7 +7,7 @@ import dev.balsa.raft.simulator.service.Outcome.Kind;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -85,7 +85,7 @@ public final class CallLedger {
     private final long seenAtCall = seenIndex;
 
     /** What members have returned for it. Older and newer code may print one result differently. */
-    private final Set<String> texts = new HashSet<>();
+    private final Set<String> texts = new LinkedHashSet<>();
 
     private @Nullable Outcome first;
     private boolean isStoredWhole;

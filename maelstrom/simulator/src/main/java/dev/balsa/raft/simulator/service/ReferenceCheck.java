@@ -8,7 +8,7 @@ import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.Payloads;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -53,7 +53,7 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
   private final NavigableMap<Long, Step> log = new TreeMap<>();
 
   /** By the index of the state that has answered. */
-  private final Map<Long, List<Reading<M>>> readings = new HashMap<>();
+  private final Map<Long, List<Reading<M>>> readings = new LinkedHashMap<>();
 
   private @Nullable Twin twin;
   private boolean isTwinOlder;
