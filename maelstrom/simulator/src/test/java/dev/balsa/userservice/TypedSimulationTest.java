@@ -200,6 +200,51 @@ class TypedSimulationTest {
   }
 
   @Test
+  void newStateBeforeTheRaiseFails() {
+    class Counting extends Desk.Second {
+      @Override
+      protected Ticket apply(Command command, long index) {
+        tickets++;
+        return super.apply(command, index);
+      }
+    }
+    // No result shows the counter, so only the states differ.
+    fails(
+        briefly(
+            Simulation.of(Counting::new, Desk.COMMANDS, chance -> new Desk.Serve())
+                .upgradeFrom(FirstDesk::new)),
+        "only after the upgrade: state.tickets: 1\n",
+        "ask version() first");
+  }
+
+  @Test
+  void upgradeIgnoresAFieldThatIsNotReplicated() {
+    class Metered extends Desk.Second {
+      final AtomicLong calls = new AtomicLong();
+
+      @Override
+      protected Ticket apply(Command command, long index) {
+        calls.incrementAndGet();
+        return super.apply(command, index);
+      }
+    }
+    SimulationReport report = briefly(second(Metered::new).upgradeFrom(FirstDesk::new)).check();
+
+    assertThat(report.toString()).containsPattern("\nChecked: .*upgrade and rollback");
+  }
+
+  @Test
+  void commandThatTheCodecRefusesIsNamed() {
+    var simulation =
+        Simulation.of(
+            Desk::new, Desk.COMMANDS, chance -> new Desk.Join(chance.oneIn(20) ? null : "a"));
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(briefly(simulation)::check)
+        .withMessageContainingAll("the generator returned Join[name=null]", "Join.name is null");
+  }
+
+  @Test
   void typedMachineWithoutCommandsIsRefusedWithTheRightCall() {
     assertThatIllegalArgumentException()
         .isThrownBy(Simulation.of(Desk::new)::check)

@@ -142,6 +142,11 @@ final class ReferenceConversation<C, R, M extends TypedMachine<C, R>>
   }
 
   @Override
+  public String stateAdvice() {
+    return reference.upgradeAdvice();
+  }
+
+  @Override
   public Judgement judge(SortedMap<Long, byte[]> commands) {
     ledger.check();
     if (reference.hasReadings()) {

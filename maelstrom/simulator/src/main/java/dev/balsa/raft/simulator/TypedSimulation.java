@@ -7,6 +7,9 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.raft.simulator.cluster.Rollout;
 import dev.balsa.raft.simulator.service.Reference;
+import dev.balsa.raft.simulator.service.Values;
+import dev.balsa.raft.simulator.time.Payloads;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,7 +79,8 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
   TypedSimulation(Supplier<M> machines, Codec<C> codec, Function<Chance, ? extends C> generator) {
     this.machines = Objects.requireNonNull(machines, "machines");
     this.codec = Objects.requireNonNull(codec, "codec");
-    this.generator = Objects.requireNonNull(generator, "commands");
+    Objects.requireNonNull(generator, "commands");
+    this.generator = chance -> requireEncodable(generator.apply(chance));
     this.settings =
         Simulation.<Applied<R>>of(machines)
             .preset()
@@ -108,12 +112,25 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
     return machine instanceof TypedStateMachine;
   }
 
+  /** A client would reject such a command before it reaches the machine, so it tests nothing. */
+  private C requireEncodable(C command) {
+    Objects.requireNonNull(command, "the generator returned null");
+    try {
+      codec.decode(codec.encode(command));
+      return command;
+    } catch (IOException | RuntimeException e) {
+      throw new IllegalArgumentException(
+          "the generator returned %s, which the codec cannot write and read back: %s"
+              .formatted(Payloads.describe(Values.text(command)), e),
+          e);
+    }
+  }
+
   private int sampleLowestVersion() {
     Chance chance = Chance.ofSeed(0);
     int lowest = Integer.MAX_VALUE;
     for (int i = 0; i < SAMPLED_COMMANDS && lowest > 1; i++) {
-      C command = Objects.requireNonNull(generator.apply(chance), "the generator returned null");
-      lowest = Math.min(lowest, codec.requiredVersion(command));
+      lowest = Math.min(lowest, codec.requiredVersion(generator.apply(chance)));
     }
     return lowest;
   }
@@ -218,6 +235,7 @@ public final class TypedSimulation<C, R, M extends TypedMachine<C, R>> {
    *
    * @return a report whose text says what was tested, and what was not
    * @throws SimulationFailure at the first seed that violates a property
+   * @throws IllegalArgumentException if the codec refuses one of the generator's commands
    */
   public SimulationReport check() {
     return settings.check(this::run);

@@ -43,6 +43,11 @@ public interface Conversation<R> {
     return "";
   }
 
+  /** Further lines for the message that two states differ. */
+  default String stateAdvice() {
+    return "";
+  }
+
   /** A member has stated the result of this entry. A typed machine does so right after each. */
   default void onResult(ObservedStateMachine<R> member, byte[] entry, R result) {}
 

@@ -110,6 +110,7 @@ public final class MemberMachine<R> extends MachineObserver<R> {
         .states
         .compare(
             machine(), owner.observed().toString(), shared.service.stateFormat(state), digest, text)
+        .map(how -> how + shared.service.stateAdvice())
         .ifPresent(how -> shared.checkers.verdict().violated(Property.STATE_MACHINE_SAFETY, how));
   }
 

@@ -6,6 +6,7 @@ import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Property;
 import dev.balsa.raft.simulator.check.Verdict;
 import dev.balsa.raft.simulator.time.Payloads;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements AutoCloseable {
   static final String NOT_DETERMINISTIC =
       "apply must depend on the state and the command alone: look for a local clock, random numbers, static fields and the order of a hash table";
+
+  private static final String ASK_VERSION =
+      "until the version is raised, the new code must behave as the old; ask version() first";
 
   /** A query's answer on a member that saw this time. */
   public record Reading<M>(
@@ -112,15 +116,19 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
 
   /** The twin changes to the new code once a member with that code is the first at an entry. */
   private void applyToTwin(long index, byte[] entry, boolean isOlder) {
+    boolean isUpgrade = twin != null && isTwinOlder && !isOlder;
     try {
       if (twin == null) {
         twin = new Twin(isOlder ? Objects.requireNonNull(olderMachines) : machines);
         isTwinOlder = isOlder;
-      } else if (isTwinOlder && !isOlder) {
+      } else if (isUpgrade) {
         twin.upgrade(machines);
         isTwinOlder = false;
       }
       twin.apply(index, entry);
+      if (isUpgrade) {
+        checkUpgradedState(twin.machine(), index);
+      }
     } catch (AssertionError e) {
       verdict.violated(
           Property.REFERENCE,
@@ -128,14 +136,48 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
     }
   }
 
-  private static String advice(ObservedStateMachine<?> member, boolean isOlder) {
-    if (isOlder) {
-      return "until the version is raised, the new code must behave as the old; ask version() first";
+  /**
+   * Members without a snapshot replay their whole log on the new code, and so agree with each
+   * other. Only the twin is sure to have a state that the old code has built.
+   */
+  private void checkUpgradedState(TypedMachine<?, ?> upgraded, long index) {
+    byte[] old = describe(upgraded);
+    byte[] replayed = describe(reference.machine());
+    if (!Arrays.equals(old, replayed)) {
+      verdict.violated(
+          Property.REFERENCE,
+          "the old and the new code have built different states up to index %s%s%s\n  %s"
+              .formatted(
+                  index,
+                  StateComparison.linesOnlyIn("after the upgrade", old, replayed),
+                  StateComparison.linesOnlyIn("on the new code alone", replayed, old),
+                  ASK_VERSION));
     }
-    return member.hasRestored()
-        ? "either a restart or restore loses a part of the state, or it is not deterministic.\n  "
-            + NOT_DETERMINISTIC
-        : NOT_DETERMINISTIC;
+  }
+
+  private static byte[] describe(TypedMachine<?, ?> machine) {
+    return String.valueOf(StateView.describe(machine)).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * A further line for any difference in a run with an upgrade, or nothing. A state that the old
+   * code has built may differ only later, when all members run the new code.
+   */
+  public String upgradeAdvice() {
+    return olderMachines == null
+        ? ""
+        : "\n  or the new code changes the state differently from the old before the raise; ask version() first";
+  }
+
+  private String advice(ObservedStateMachine<?> member, boolean isOlder) {
+    if (isOlder) {
+      return ASK_VERSION;
+    }
+    String lostState =
+        member.hasRestored()
+            ? "either a restart or restore loses a part of the state, or it is not deterministic.\n  "
+            : "";
+    return lostState + NOT_DETERMINISTIC + upgradeAdvice();
   }
 
   /** A client has got this answer from the state at an index. It is checked after the run. */
@@ -180,12 +222,13 @@ public final class ReferenceCheck<R, M extends TypedMachine<?, R>> implements Au
           Property.REFERENCE,
           ("%s after index %s\n  gave %s on a member\n  and %s on the same machine without faults\n"
                   + "  a query must depend on the replicated state alone: look for a field that a"
-                  + " restart or restore loses, and for a local clock")
+                  + " restart or restore loses, and for a local clock%s")
               .formatted(
                   reading.name(),
                   index,
                   cut + Payloads.describe(reading.answer().substring(from)),
-                  cut + Payloads.describe(expected.substring(from))));
+                  cut + Payloads.describe(expected.substring(from)),
+                  upgradeAdvice()));
     }
   }
 

@@ -183,7 +183,7 @@ public final class StateComparison {
     return Payloads.describe(Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + 48)));
   }
 
-  private static String linesOnlyIn(String member, byte[] own, byte[] other) {
+  static String linesOnlyIn(String member, byte[] own, byte[] other) {
     Set<String> known = new TreeSet<>(lines(other));
     List<String> only = lines(own).stream().filter(line -> !known.contains(line)).toList();
     StringBuilder text = new StringBuilder();

@@ -86,6 +86,11 @@ public final class Twin {
     return machine instanceof TypedStateMachine<?, ?, ?>;
   }
 
+  /** The machine that has applied the entries without a restore, but for a change of code. */
+  TypedMachine<?, ?> machine() {
+    return reference.machine;
+  }
+
   /** Applies the next committed entry. Throws what the reference throws. */
   public void apply(long index, byte[] entry) {
     step = "index " + index + ", " + reference.describe(entry);
@@ -199,7 +204,9 @@ public final class Twin {
       return machine.view();
     } catch (Exception e) {
       throw failure(
-          "no snapshot can be written: " + e, "state() returns a value that its codec refuses", e);
+          "no snapshot can be written: " + e,
+          "state() throws, or returns a value that its codec refuses",
+          e);
     }
   }
 
