@@ -69,7 +69,7 @@ final class RemoteChannel<C, R> implements OrderedSession.Channel<C, Indexed<R>>
   private static Throwable explain(Throwable failure) {
     return failure instanceof RemoteRefusedException refused && refused.detail.equals(OLDER_SERVER)
         ? new RemoteRefusedException(
-            "INVALID",
+            "UNSUPPORTED",
             "the server runs an older release of Balsa, without ordered sessions; upgrade all hosts, then raise the feature level to 5")
         : failure;
   }

@@ -191,7 +191,10 @@ class OrderedRemoteTest extends RemoteFixture {
     closing(server::shutdownNow);
 
     assertRefused(
-        client("127.0.0.1:" + server.getPort()).openOrderedSession(), "older release", "upgrade");
+        client("127.0.0.1:" + server.getPort()).openOrderedSession(),
+        "UNSUPPORTED",
+        "older release",
+        "upgrade");
   }
 
   /** Answers as release 9230b7e9 does to an operation that it does not know. */
