@@ -151,7 +151,7 @@
     <coverage.agent/>
     <!-- Tests that start processes; -DskipE2e leaves them out. -->
     <skipE2e>false</skipE2e>
-    <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. docs/6-internals/testing.md explains the tags. -->
+    <!-- The tests to leave out, as a JUnit tag expression; "never" runs all. CONTRIBUTING.md explains the tags. -->
     <test.left.out>extended | ((slow | e2e) &amp; !smoke)</test.left.out>
     <jacoco.skip>true</jacoco.skip>
     <coverage.check.skip>${jacoco.skip}</coverage.check.skip>

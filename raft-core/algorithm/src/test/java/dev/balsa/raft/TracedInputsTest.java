@@ -51,6 +51,13 @@ class TracedInputsTest {
   }
 
   @Test
+  void theOnlyVoterBeginsANewTermAlsoWithoutATrace() {
+    RawNode untraced = TestNode.member(1, 1).start().campaign().raw().copy();
+    untraced.stepDownAndCampaign();
+    assertThat(untraced.status().hardState().term()).isEqualTo(2);
+  }
+
+  @Test
   void everyInputIsHeard() {
     List<byte[]> commands = List.of(new byte[1]);
     RequestId request = new RequestId(1, 1);

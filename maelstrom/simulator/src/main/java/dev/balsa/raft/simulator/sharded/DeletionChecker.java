@@ -109,18 +109,26 @@ final class DeletionChecker {
     return child;
   }
 
-  /** A replica without any command has nothing to lose. */
-  void onDeleted(long host) {
+  /**
+   * A replica without any command has nothing to lose. Returns whether the deletion lacks proof,
+   * and is excused only because the operator has asked for it.
+   */
+  boolean onDeleted(long host) {
     Node last = heads.remove(host);
     while (last != null && !last.isCommand) {
       last = last.parent;
     }
-    if (!discarding.remove(host) && last != null && !goesOnWithout(last, host)) {
+    boolean isRequested = discarding.remove(host);
+    if (last == null || goesOnWithout(last, host)) {
+      return false;
+    }
+    if (!isRequested) {
       verdict.violated(
           Property.DELETION,
           "host %s deletes its replica of shard %s, but no history that has its command at index %s has gone on without it"
               .formatted(host, shard, last.index));
     }
+    return isRequested;
   }
 
   private static boolean goesOnWithout(Node from, long host) {

@@ -143,7 +143,9 @@ final class ShardProgram<C, R, M extends TypedMachine<C, R>> extends Program {
           server.databases.forget(shard);
           world.placements.onReplicaDeleted(shard, id());
           if (!world.placements.doomed.contains(shard)) {
-            world.deletions(shard).onDeleted(id());
+            if (world.deletions(shard).onDeleted(id())) {
+              world.marks().on(Excuse.DISCARD_REQUESTED);
+            }
           }
         }
       }
