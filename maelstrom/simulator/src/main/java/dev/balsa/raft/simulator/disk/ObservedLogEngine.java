@@ -46,6 +46,7 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
   private final SimulatedDisk disk;
   private boolean isWriting;
   private boolean hasRecovered;
+  private long entriesRead;
 
   public ObservedLogEngine(LogEngine delegate, Groups groups, SimulatedDisk disk) {
     this.delegate = delegate;
@@ -285,7 +286,14 @@ public final class ObservedLogEngine implements LogEngine, Watch.Storage {
 
   @Override
   public List<Entry> read(long group, IndexRange range, int maxBytes) throws IOException {
-    return delegate.read(group, range, maxBytes);
+    List<Entry> entries = delegate.read(group, range, maxBytes);
+    entriesRead += entries.size();
+    return entries;
+  }
+
+  /** How many entries the host has read back. The trace does not show that I/O. */
+  public long entriesRead() {
+    return entriesRead;
   }
 
   @Override

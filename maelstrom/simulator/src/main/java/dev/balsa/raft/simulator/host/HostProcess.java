@@ -236,9 +236,9 @@ public final class HostProcess implements Turns.Member {
   @Override
   public int run(Agent agent) {
     // What the agent claims to have done is no progress: a spin may report work.
-    long before = cluster.trace().count() + coreEvents;
+    long before = effects();
     int done = agent.doWork();
-    boolean hasProgressed = cluster.trace().count() + coreEvents > before;
+    boolean hasProgressed = effects() > before;
     boolean isOverdue = done == 0 && agent.dueNanos() < machine.clock().nanos();
     Spin spin = spins.computeIfAbsent(agent, any -> new Spin());
     if (spin.onRun(cluster.scheduler().now(), hasProgressed, isOverdue)) {
@@ -248,6 +248,10 @@ public final class HostProcess implements Turns.Member {
               .formatted(agent.name(), machine.id()));
     }
     return done;
+  }
+
+  private long effects() {
+    return cluster.trace().count() + coreEvents + storage.entriesRead();
   }
 
   @Override

@@ -16,6 +16,7 @@ import dev.balsa.raft.simulator.SeedResult;
 import dev.balsa.raft.simulator.Simulation;
 import dev.balsa.raft.simulator.SimulationFailure;
 import dev.balsa.raft.simulator.SimulationReport;
+import dev.balsa.raft.simulator.Workload;
 import dev.balsa.raft.simulator.tool.LedgerService.Input;
 import dev.balsa.raft.simulator.tool.SessionService.TypedLedger;
 import dev.balsa.raft.spi.MachineContext;
@@ -266,7 +267,8 @@ class DurableServiceTest {
 
   @Test
   void aDurableMachineWithoutADigestIsRefused() {
-    assertThat(Simulation.of(DurableLedger::new).run(1).violation())
+    Workload numbers = (chance, client, sequence) -> new byte[8];
+    assertThat(Simulation.of(DurableLedger::new).workload(numbers).run(1).violation())
         .contains("describeState or stateDigest");
   }
 }
