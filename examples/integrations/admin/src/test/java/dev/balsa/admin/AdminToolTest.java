@@ -92,6 +92,16 @@ class AdminToolTest {
         .toList();
   }
 
+  /** The column is empty while the catalog elects a leader. The test's timeout ends the wait. */
+  private List<String> draining() throws InterruptedException {
+    List<String> draining = column("hosts", "draining");
+    while (draining.contains("null")) {
+      Thread.sleep(50);
+      draining = column("hosts", "draining");
+    }
+    return draining;
+  }
+
   /** Stands for a SQL machine whose migration refuses a negative total. */
   private static final class Migrating extends TestCluster.Total {
     @Override
@@ -220,9 +230,9 @@ class AdminToolTest {
     run(0, "cancel-move 7 --yes");
     run(0, "drain 4 --yes");
     assertThat(errors).contains("replicas left on host 4");
-    assertThat(column("hosts", "draining")).containsExactly("false", "false", "false", "true");
+    assertThat(draining()).containsExactly("false", "false", "false", "true");
     run(0, "cancel-drain 4");
-    assertThat(column("hosts", "draining")).containsOnly("false");
+    assertThat(draining()).containsOnly("false");
     run(0, "remove 4 --yes");
     assertThat(column("hosts", "host")).containsExactly("1", "2", "3");
     run(0, "raise-version 2 --yes");
