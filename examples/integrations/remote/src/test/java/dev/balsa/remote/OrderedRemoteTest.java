@@ -120,14 +120,35 @@ class OrderedRemoteTest extends RemoteFixture {
   @Tag("slow")
   void keepsOrderThroughTransfersAndAnElection() throws Exception {
     cluster.start(directory, 3, false, server -> server);
-    var node = cluster.host(1).node;
     var session = client(cluster.host(1).address).openOrderedSession().get();
     for (int i = 0; i < 3; i++) {
-      long leader = node.read(() -> node.status().leader()).get();
-      loadDuring(session, () -> cluster.host(leader).node.transferLeadership(leader % 3 + 1));
+      long leader = leaderSeenBy(1);
+      loadDuring(session, () -> transferFrom(leader));
     }
-    loadDuring(
-        session, () -> CompletableFuture.runAsync(cluster.host(node.status().leader())::stop));
+    long last = leaderSeenBy(1);
+    loadDuring(session, () -> CompletableFuture.runAsync(cluster.host(last)::stop));
+  }
+
+  private long leaderSeenBy(long host) throws Exception {
+    var node = cluster.host(host).node;
+    long leader = 0;
+    while (leader == 0) {
+      leader = node.read(() -> node.status().leader()).get();
+    }
+    return leader;
+  }
+
+  /** On a busy machine a transfer can time out, so it is repeated until the leader has changed. */
+  private CompletableFuture<?> transferFrom(long leader) {
+    var node = cluster.host(leader).node;
+    return node.transferLeadership(leader % 3 + 1)
+        .handle((done, failure) -> failure != null && node.status().leader() == leader)
+        .thenCompose(
+            isRepeated ->
+                isRepeated
+                    ? node.after(Duration.ofMillis(20))
+                        .thenCompose(none -> transferFrom(leader).thenApply(done -> true))
+                    : CompletableFuture.completedFuture(true));
   }
 
   @Test
