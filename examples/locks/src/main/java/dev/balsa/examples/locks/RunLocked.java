@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
  * Runs a program under a lock. {@code bin/locks run} parses the options, and passes ENDPOINTS
  * LEASE_SECONDS LOCK PROGRAM [ARGUMENT...].
  */
-final class RunLocked {
+public final class RunLocked {
   private static final int BAD_ARGUMENT = 2;
   private static final int NO_LOCK = 75; // EX_TEMPFAIL
   private static final int CANNOT_START = 127;
