@@ -363,8 +363,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         Action.INSPECT,
         in.getGroup(),
         out,
-        () ->
-            shards().planRecovery(in.getGroup(), in.getMember()).thenApply(StoredReplicas::report));
+        () -> groups.planRecovery(in.getGroup(), in.getMember()).thenApply(StoredReplicas::report));
   }
 
   @Override
@@ -378,7 +377,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void recover(RecoveryReport in, StreamObserver<Empty> out) {
-    change("Recover", in, in.getGroup(), out, () -> shards().recover(StoredReplicas.plan(in)));
+    change("Recover", in, in.getGroup(), out, () -> groups.recover(StoredReplicas.plan(in)));
   }
 
   @Override

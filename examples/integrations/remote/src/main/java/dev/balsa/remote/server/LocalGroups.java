@@ -9,9 +9,9 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.shard.Shards;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public record LocalGroups(
     RaftNode<?> main, @Nullable RaftHost host, @Nullable Shards<?, ?, ?> shards) {
+  private static final long JVM_ID = new SecureRandom().nextLong();
+
   /** Gives the only group its real id, so that 0 is no way around the authorizer. */
   long resolve(long group) {
     return group == 0 && shards == null ? main.group() : group;
@@ -75,10 +77,25 @@ public record LocalGroups(
     return shards == null ? HostReport.of(main) : HostReport.of(shards);
   }
 
+  CompletableFuture<RecoveryPlan> planRecovery(long group, long source) {
+    return shards == null
+        ? main.host().planRecovery(node(group).group(), source)
+        : shards.planRecovery(group, source);
+  }
+
   /** Asks the hosts alone, and not the catalog. */
   CompletableFuture<RecoveryPlan> previewRecovery(long group) {
-    requireShards();
-    return Objects.requireNonNull(host).planRecovery(group, 0);
+    return shards == null ? planRecovery(group, 0) : main.host().planRecovery(group, 0);
+  }
+
+  CompletableFuture<Founding> recover(RecoveryPlan plan) {
+    // node() refuses the host's other groups, which this server does not administer.
+    return shards == null ? node(plan.group()).host().recover(plan) : shards.recover(plan);
+  }
+
+  /** The same on all servers of one host, and different for each host in a JVM. */
+  long processId() {
+    return JVM_ID + System.identityHashCode(main.host());
   }
 
   /** Identifies the cluster. It is 0 until committed, because another leader could replace it. */

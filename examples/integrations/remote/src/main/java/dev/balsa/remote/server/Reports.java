@@ -69,6 +69,7 @@ final class Reports {
         HostReport.newBuilder()
             .setId(main.self().id())
             .setFoundingId(groups.foundingId())
+            .setProcessId(groups.processId())
             .setSharded(host != null)
             .setMainGroup(main.group())
             .setSupportedFeatureLevel(RaftHost.supportedFeatureLevel())
