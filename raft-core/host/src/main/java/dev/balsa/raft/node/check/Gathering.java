@@ -4,6 +4,7 @@ package dev.balsa.raft.node.check;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import java.nio.ByteBuffer;
 import java.util.Map;
@@ -44,10 +45,7 @@ final class Gathering {
     int interval = (electionTicks + POLLS_PER_TIMEOUT - 1) / POLLS_PER_TIMEOUT;
     long timeout = (index == 0 ? 1L : SILENT_TIMEOUTS) * electionTicks;
     this.poll =
-        queries
-            .open(MemberQueries.STATE_CHECK, question)
-            .continuous()
-            .schedule(now, interval, timeout);
+        queries.open(Topics.STATE_CHECK, question).continuous().schedule(now, interval, timeout);
   }
 
   /** Returns whether no member is worth waiting for any more. */

@@ -13,6 +13,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Runbook;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.RequestInbox;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -84,7 +85,7 @@ public final class StateChecks implements GroupPart {
                 context.options.stateCheckInterval(), context.identity.clusterId(), group.id());
     this.scheduleAt = schedule == null ? NEVER : EACH_TICK;
     control.observe(local);
-    queries.answer(MemberQueries.STATE_CHECK, (from, question, reply) -> answer(question, reply));
+    queries.answer(Topics.STATE_CHECK, (from, question, reply) -> answer(question, reply));
   }
 
   private void answer(byte[] question, Consumer<byte[]> reply) {

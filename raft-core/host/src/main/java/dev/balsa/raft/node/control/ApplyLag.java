@@ -13,6 +13,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.Transport;
@@ -90,8 +91,8 @@ public final class ApplyLag implements GroupPart {
     this.tickMillis = context.options.tick().toMillis();
     this.status = core.status();
     this.replayEnd = status.hardState().commit();
-    queries.answer(MemberQueries.APPLIED, (from, index, reply) -> onQuestion(index, reply));
-    queries.answer(MemberQueries.APPLY_LAG, (from, index, reply) -> onNotice(from, index));
+    queries.answer(Topics.APPLIED, (from, index, reply) -> onQuestion(index, reply));
+    queries.answer(Topics.APPLY_LAG, (from, index, reply) -> onNotice(from, index));
   }
 
   // ---------------------------------------------------------------- this replica
@@ -208,7 +209,7 @@ public final class ApplyLag implements GroupPart {
         && MemberQueries.isAvailable(status)) {
       MemberId leader = status.membership().member(status.leader()).memberId();
       long applied = isBehind ? status.appliedIndex() : CURRENT;
-      queries.notify(leader, MemberQueries.APPLY_LAG, encode(applied));
+      queries.notify(leader, Topics.APPLY_LAG, encode(applied));
       isReported = isBehind;
       nextNotice = group.ticks() + electionTicks / 2;
     }
@@ -253,7 +254,7 @@ public final class ApplyLag implements GroupPart {
 
   /** A poll that each member answers once it has applied this index. It asks once per tick. */
   public Poll<byte[]> ask(long index) {
-    return queries.open(MemberQueries.APPLIED, encode(index)).schedule(group.ticks(), 1, NEVER);
+    return queries.open(Topics.APPLIED, encode(index)).schedule(group.ticks(), 1, NEVER);
   }
 
   private static byte[] encode(long index) {

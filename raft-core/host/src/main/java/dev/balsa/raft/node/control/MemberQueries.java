@@ -28,19 +28,6 @@ public final class MemberQueries implements GroupPart {
   /** The feature level that {@link MemberQuery} needs. */
   public static final int FEATURE_LEVEL = 3;
 
-  /** The topics. Their numbers are part of the peer protocol. */
-  public static final int SETTINGS = 1;
-
-  public static final int STATE_CHECK = 2;
-  public static final int SKIP = 3;
-  public static final int STATE_SUPPLY = 4;
-  public static final int SHAPES = 12;
-  public static final int APPLIED = 20;
-  public static final int APPLY_LAG = 21;
-  public static final int REACH = 22;
-  public static final int LEADER_FAULT = 23;
-  public static final int MIGRATIONS = 70;
-
   private final HostContext context;
   private final GroupCore core;
   private final Map<Integer, Handler> handlers = new TreeMap<>();

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.control;
 
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import java.nio.ByteBuffer;
@@ -59,7 +60,7 @@ public final class MigrationPolls {
     this.self = context.identity.member().id();
     migrations.observe(context.migrationPause::onRunning);
     queries.answer(
-        MemberQueries.MIGRATIONS,
+        Topics.MIGRATIONS,
         (from, version, reply) -> {
           if (version.length == Integer.BYTES) {
             reply.accept(answer(ByteBuffer.wrap(version).getInt()));
@@ -70,7 +71,7 @@ public final class MigrationPolls {
   /** A poll that has only this member's answer so far, and must be closed. */
   public Poll<byte[]> open(int version) {
     byte[] question = ByteBuffer.allocate(Integer.BYTES).putInt(version).array();
-    Poll<byte[]> poll = queries.open(MemberQueries.MIGRATIONS, question);
+    Poll<byte[]> poll = queries.open(Topics.MIGRATIONS, question);
     poll.record(self, answer(version));
     return poll;
   }

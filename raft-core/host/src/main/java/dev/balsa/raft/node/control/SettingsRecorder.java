@@ -18,6 +18,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.quorum.Quorum;
 import dev.balsa.raft.spi.ExponentialBackoff;
@@ -125,7 +126,7 @@ public final class SettingsRecorder implements GroupPart {
     this.settings = control.settingsControl().orElseThrow();
     this.hooks = hooks;
     this.strict = context.options.strict();
-    queries.answer(MemberQueries.SETTINGS, this::onQuestion);
+    queries.answer(Topics.SETTINGS, this::onQuestion);
     core.beforeProposal(this::beforeProposal);
   }
 
@@ -265,7 +266,7 @@ public final class SettingsRecorder implements GroupPart {
       if (now < dueAt || status.appliedIndex() < barrier) {
         return;
       }
-      poll = queries.open(MemberQueries.SETTINGS, new byte[] {STATE});
+      poll = queries.open(Topics.SETTINGS, new byte[] {STATE});
       poll.schedule(now, context.options.heartbeatTicks(), context.options.electionTicks());
     }
     poll.ask(status.membership(), now);
@@ -338,7 +339,7 @@ public final class SettingsRecorder implements GroupPart {
         && reportedTerm != status.hardState().term()
         && MemberQueries.isAvailable(status)) {
       reportedTerm = status.hardState().term();
-      queries.notify(leader.memberId(), MemberQueries.SETTINGS, new byte[] {CHANGED});
+      queries.notify(leader.memberId(), Topics.SETTINGS, new byte[] {CHANGED});
     }
   }
 

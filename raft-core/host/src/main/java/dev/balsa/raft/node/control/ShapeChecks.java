@@ -8,6 +8,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.spi.MachineControl;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
@@ -32,7 +33,7 @@ public final class ShapeChecks implements GroupPart {
     this.core = core;
     this.queries = queries;
     this.settings = settings;
-    queries.answer(MemberQueries.SHAPES, (from, shapes, reply) -> check(shapes));
+    queries.answer(Topics.SHAPES, (from, shapes, reply) -> check(shapes));
   }
 
   /** A new or wiped member rejects the first append. The shapes then precede the second one. */
@@ -42,7 +43,7 @@ public final class ShapeChecks implements GroupPart {
       byte[] shapes = settings.recordedShapes();
       if (shapes != null) {
         // Shapes are recorded only at the level that this message needs.
-        queries.notify(message.route().from(), MemberQueries.SHAPES, shapes);
+        queries.notify(message.route().from(), Topics.SHAPES, shapes);
       }
     }
   }
@@ -54,7 +55,7 @@ public final class ShapeChecks implements GroupPart {
     if (id == status.self().id()) {
       check(shapes);
     } else if (member != null) {
-      queries.notify(member.memberId(), MemberQueries.SHAPES, shapes);
+      queries.notify(member.memberId(), Topics.SHAPES, shapes);
     }
   }
 

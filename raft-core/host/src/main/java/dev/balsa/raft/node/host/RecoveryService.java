@@ -14,11 +14,11 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.loop.GroupLoop;
 import dev.balsa.raft.node.loop.GroupRecovery;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
-import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.RequestGate;
@@ -346,8 +346,7 @@ public final class RecoveryService {
 
   private void send(long group, MemberId to, RequestId id, boolean isAnswer, byte[] payload) {
     context.transport.send(
-        group,
-        new MemberQuery(new Route(self, to), id, isAnswer, PeerGate.RECOVERY_TOPIC, payload));
+        group, new MemberQuery(new Route(self, to), id, isAnswer, Topics.RECOVERY, payload));
     context.transport.flush();
   }
 }

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.ApplyLag;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.leadership.LeaderBalancer.Place;
@@ -135,10 +136,9 @@ public final class LeaderPlacement implements LeaderBalancer.Group, GroupPart {
     this.electionTicks = context.options.electionTicks();
     this.commits = new CommitAge(electionTicks / 2);
     this.recentCommits = new CommitAge(electionTicks);
-    VoterNotices reach = new VoterNotices(context.transport, core, queries, MemberQueries.REACH);
+    VoterNotices reach = new VoterNotices(context.transport, core, queries, Topics.REACH);
     this.probes = new ReachProbes(group, core, reach, electionTicks);
-    VoterNotices faults =
-        new VoterNotices(context.transport, core, queries, MemberQueries.LEADER_FAULT);
+    VoterNotices faults = new VoterNotices(context.transport, core, queries, Topics.LEADER_FAULT);
     this.streak = new FaultStreak(faults, lag.stallTicks(), group::ticks);
     core.judgeLagBy(() -> recentCommits.oldIndex(group.ticks()));
   }

@@ -19,6 +19,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.Suspension;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.request.SnapshotAsk;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -111,7 +112,7 @@ public final class EntrySkips implements GroupPart {
         new AutomaticSkips(
             queries, context.options, id -> onApplyWorker(() -> applier.onSkipDelayed(id)));
     this.survey = new HaltSurvey(context, suspension);
-    queries.answer(MemberQueries.SKIP, this::onQuestion);
+    queries.answer(Topics.SKIP, this::onQuestion);
   }
 
   // ---------------------------------------------------------------- the members' questions
@@ -276,7 +277,7 @@ public final class EntrySkips implements GroupPart {
       closePoll();
       poll =
           queries.open(
-              MemberQueries.SKIP,
+              Topics.SKIP,
               new SkipQuestion(SkipQuestion.Kind.ASK, entry, /* isAutomatic= */ false).encode());
       poll.schedule(now, 1, context.options.electionTicks()).ask(status.membership(), now);
     } else if (!isAnnounced) {

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.apply.SkipAnswer;
 import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.loop.SkipQuestion.Kind;
 import dev.balsa.raft.quorum.Quorum;
@@ -67,7 +68,7 @@ final class SkipCall {
         (long) ROUND_TIMEOUTS * options.electionTicks()
             + (isDeciding() ? HostSettings.requestTicks(options) : 0);
     return queries
-        .open(MemberQueries.SKIP, new SkipQuestion(round, entry, isAutomatic).encode())
+        .open(Topics.SKIP, new SkipQuestion(round, entry, isAutomatic).encode())
         .schedule(now, options.heartbeatTicks(), timeout);
   }
 

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
 import dev.balsa.raft.node.context.StateFence;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.control.MemberQueries;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.repair.StateRepair;
@@ -67,7 +68,7 @@ public final class StateReplacement implements GroupPart {
     this.queries = queries;
     this.snapshots = snapshots;
     this.repair = repair;
-    queries.answer(MemberQueries.STATE_SUPPLY, this::onQuestion);
+    queries.answer(Topics.STATE_SUPPLY, this::onQuestion);
     snapshots.onRejection(this::onRejected);
   }
 
@@ -131,7 +132,7 @@ public final class StateReplacement implements GroupPart {
 
   private Poll<byte[]> open(byte kind, long member, long index) {
     return queries.open(
-        MemberQueries.STATE_SUPPLY,
+        Topics.STATE_SUPPLY,
         ByteBuffer.allocate(QUESTION_BYTES).put(kind).putLong(member).putLong(index).array());
   }
 

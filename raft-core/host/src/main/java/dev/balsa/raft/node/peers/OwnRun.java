@@ -12,6 +12,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Ready;
 import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport.Handshake.Stage;
@@ -134,7 +135,7 @@ public final class OwnRun {
         context.transport.send(
             0,
             new MemberQuery(
-                route, new RequestId(self.bootEpoch(), 1), false, PeerGate.RESUMED_TOPIC, mark));
+                route, new RequestId(self.bootEpoch(), 1), false, Topics.RESUMED, mark));
       }
       int level = context.levels.own();
       context.transport.send(0, new StartNotice(route, self.bootEpoch(), self.bootMark(), level));

@@ -15,6 +15,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.peers.BootEpochs.Start;
 import dev.balsa.raft.node.sched.HostLogger;
@@ -43,21 +44,6 @@ import org.slf4j.LoggerFactory;
  * <p><b>Threads.</b> The transport's, several at a time.
  */
 public final class PeerGate implements Transport.Listener {
-  /** The topic of the {@link MemberQuery} that the host answers, and not a group. */
-  public static final int RECOVERY_TOPIC = 30;
-
-  /** The topic under which withdrawn replicas compare logs; the host answers it too. */
-  public static final int COMPARISON_TOPIC = 40;
-
-  /** The topic of the notice that an older copy has resumed. */
-  static final int RESUMED_TOPIC = 41;
-
-  /** The topic under which a restarted member compares the end of its log with the leader's. */
-  public static final int LOG_TAIL_TOPIC = 42;
-
-  /** The topic under which hosts compare their groups' foundings. */
-  static final int FOUNDINGS_TOPIC = 43;
-
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   /** How much of what peers send may wait for a group; more is dropped, and sent again. */
@@ -114,12 +100,12 @@ public final class PeerGate implements Transport.Listener {
     historyQueries = receiver;
   }
 
-  /** Sets the receiver of {@link #RECOVERY_TOPIC}, also for groups that do not run. */
+  /** Sets the receiver of {@link Topics#RECOVERY}, also for groups that do not run. */
   public void onRecoveryQuery(BiConsumer<Long, MemberQuery> receiver) {
     recoveryQueries = receiver;
   }
 
-  /** Sets the receiver of {@link #COMPARISON_TOPIC}. */
+  /** Sets the receiver of {@link Topics#COMPARISON}. */
   public void onComparison(BiConsumer<Long, MemberQuery> receiver) {
     comparisons = receiver;
   }
@@ -142,20 +128,20 @@ public final class PeerGate implements Transport.Listener {
       onHostHeartbeat(beat);
       return;
     }
-    if (message instanceof MemberQuery query && query.topic() == RECOVERY_TOPIC) {
+    if (message instanceof MemberQuery query && query.topic() == Topics.RECOVERY) {
       recoveryQueries.accept(group, query);
       return;
     }
-    if (message instanceof MemberQuery query && query.topic() == COMPARISON_TOPIC) {
+    if (message instanceof MemberQuery query && query.topic() == Topics.COMPARISON) {
       comparisons.accept(group, query);
       return;
     }
-    if (message instanceof MemberQuery query && query.topic() == FOUNDINGS_TOPIC) {
+    if (message instanceof MemberQuery query && query.topic() == Topics.FOUNDINGS) {
       peers.successors().onMessage(query);
       return;
     }
     if (message instanceof MemberQuery notice
-        && notice.topic() == RESUMED_TOPIC
+        && notice.topic() == Topics.RESUMED
         && notice.payload().length == Long.BYTES) {
       long mark = ByteBuffer.wrap(notice.payload()).getLong();
       bootEpochs.highest(

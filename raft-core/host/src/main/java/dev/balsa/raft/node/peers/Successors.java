@@ -10,6 +10,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Runbook;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.peers.FoundingNote.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -325,9 +326,7 @@ public final class Successors {
     numbers.forEach(out::putLong);
     Route route = new Route(context.identity.member(), new MemberId(peer, 0));
     context.transport.send(
-        0,
-        new MemberQuery(
-            route, context.nextPollId(), isAnswer, PeerGate.FOUNDINGS_TOPIC, out.array()));
+        0, new MemberQuery(route, context.nextPollId(), isAnswer, Topics.FOUNDINGS, out.array()));
     context.transport.flush();
   }
 

@@ -8,10 +8,10 @@ import dev.balsa.raft.model.RequestId;
 import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Poll;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.context.Withdrawals;
 import dev.balsa.raft.node.peers.GroupTable;
 import dev.balsa.raft.node.peers.PeerDirectory;
-import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.RequestGate;
@@ -225,8 +225,6 @@ public final class LogComparisons {
 
   private void send(long group, MemberId to, RequestId id, boolean isAnswer, LogSummary log) {
     context.transport.send(
-        group,
-        new MemberQuery(
-            new Route(self, to), id, isAnswer, PeerGate.COMPARISON_TOPIC, log.encode()));
+        group, new MemberQuery(new Route(self, to), id, isAnswer, Topics.COMPARISON, log.encode()));
   }
 }

@@ -18,7 +18,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.peers.PeerGate;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.sched.Task;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -46,7 +46,6 @@ public final class LogTailCheck implements GroupPart {
   /** Below this level, {@link FirstLeaderCheck} compares one entry. */
   static final int FEATURE_LEVEL = 4;
 
-  private static final int TOPIC = PeerGate.LOG_TAIL_TOPIC;
   private static final int QUESTION_BYTES = 2 * Long.BYTES;
   private static final byte[] NEVER_WRITTEN = {1};
 
@@ -91,7 +90,7 @@ public final class LogTailCheck implements GroupPart {
 
   @Override
   public boolean intercept(Message message) {
-    if (message instanceof MemberQuery query && query.topic() == TOPIC) {
+    if (message instanceof MemberQuery query && query.topic() == Topics.LOG_TAIL) {
       onQuery(query);
       return true;
     }
@@ -222,7 +221,8 @@ public final class LogTailCheck implements GroupPart {
 
   private void send(MemberId to, RequestId id, boolean isAnswer, byte[] payload) {
     Route route = Route.of(core.status(), to);
-    context.transport.send(group.id(), new MemberQuery(route, id, isAnswer, TOPIC, payload));
+    context.transport.send(
+        group.id(), new MemberQuery(route, id, isAnswer, Topics.LOG_TAIL, payload));
     context.transport.flush();
   }
 }

@@ -18,8 +18,8 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.node.Tally;
+import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.durable.DurableCluster.Peer;
-import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -294,10 +294,7 @@ class LostQuorumTest {
     cluster
         .peer(2)
         .transport
-        .send(
-            1,
-            new MemberQuery(
-                route, new RequestId(1, 1), false, PeerGate.RECOVERY_TOPIC, new byte[3]));
+        .send(1, new MemberQuery(route, new RequestId(1, 1), false, Topics.RECOVERY, new byte[3]));
     cluster.peer(2).transport.flush();
     cluster.tick(60);
     crash(2, 3);
