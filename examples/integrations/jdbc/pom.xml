@@ -18,6 +18,12 @@
     <release.skip>false</release.skip>
     <sqlite.version>3.53.4.0</sqlite.version>
     <h2.version>2.3.232</h2.version>
+    <!-- For tests only. jOOQ 3.20 needs Java 21. -->
+    <jooq.version>3.19.40</jooq.version>
+    <spring.version>6.2.19</spring.version>
+    <spring-boot.version>3.5.16</spring-boot.version>
+    <jdbi.version>3.55.0</jdbi.version>
+    <mybatis.version>3.5.19</mybatis.version>
     <test.compiler>${quick.compiler}</test.compiler>
   </properties>
 
@@ -36,6 +42,36 @@
       <groupId>com.h2database</groupId>
       <artifactId>h2</artifactId>
       <version>${h2.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jooq</groupId>
+      <artifactId>jooq</artifactId>
+      <version>${jooq.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <version>${spring.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-loader</artifactId>
+      <version>${spring-boot.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jdbi</groupId>
+      <artifactId>jdbi3-core</artifactId>
+      <version>${jdbi.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mybatis</groupId>
+      <artifactId>mybatis</artifactId>
+      <version>${mybatis.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
