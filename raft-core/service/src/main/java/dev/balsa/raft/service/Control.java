@@ -37,6 +37,12 @@ final class Control implements MachineControl {
 
   private long readTime;
 
+  /**
+   * The thread that is calling the application's code, if any. Not volatile: a thread only compares
+   * it with itself, and sees its own writes.
+   */
+  @Nullable Thread caller;
+
   int appliedVersion = 1;
   final RecordedSettings settings;
   final ShapeGate gate;
@@ -203,10 +209,13 @@ final class Control implements MachineControl {
 
   /** Shows the host the state after a batch or a restore. */
   void publish() throws IOException {
+    Thread outer = enter();
     try {
       publishedDeadline = machine.skips.postpone(nextDeadline());
     } catch (Exception e) {
       throw new IOException("nextDeadline threw " + e, e);
+    } finally {
+      caller = outer;
     }
     publishedTime = time;
     publishedVersion = appliedVersion;
@@ -214,6 +223,13 @@ final class Control implements MachineControl {
     publishedSessions = rows.sessions();
     publishedSessionBytes = rows.bytes();
     publishedLimits = rows.limits;
+  }
+
+  /** Makes this thread the {@link #caller}, and returns the value to restore afterwards. */
+  @Nullable Thread enter() {
+    Thread outer = caller;
+    caller = Thread.currentThread();
+    return outer;
   }
 
   /** The time that the running call of the machine sees. */
@@ -225,10 +241,12 @@ final class Control implements MachineControl {
   public void runReads(long epochMillis, Runnable reads) {
     readTime = epochMillis;
     isReading = true;
+    Thread outer = enter();
     try {
       reads.run();
     } finally {
       isReading = false;
+      caller = outer;
     }
   }
 

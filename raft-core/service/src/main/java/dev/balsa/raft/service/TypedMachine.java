@@ -79,6 +79,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
     long index = 0;
     isChanging = true;
     hasUnfinishedBatch = true;
+    Thread outer = control.enter();
     try {
       for (int i = 0; i < batch.size(); i++) {
         index = batch.index(i);
@@ -103,6 +104,7 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
       throw new IllegalStateException("cannot apply index " + index + ": " + e, e);
     } finally {
       isChanging = false;
+      control.caller = outer;
     }
   }
 
@@ -136,6 +138,15 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected final boolean isClientReadInProgress() {
     return control.isReading;
+  }
+
+  /**
+   * Whether the current thread is inside a call of {@code apply}, {@code onTime}, {@code
+   * nextDeadline} or a client's read. For a base class for a database; safe on any thread.
+   */
+  @SuppressWarnings("ReferenceEquality") // threads have no other equality
+  protected final boolean isMachineCallOnThisThread() {
+    return control.caller == Thread.currentThread();
   }
 
   /**
@@ -332,6 +343,17 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
    */
   protected List<Long> schemaFingerprints() {
     return List.of();
+  }
+
+  /**
+   * The migrations as they are checked, compared and logged, for those of {@link
+   * Versioned#migrations}; by default the same. A base class for a SQL database removes what it
+   * does anyway, such as an outer transaction. Called on any thread.
+   *
+   * @param declared in the order of their versions
+   */
+  protected List<Migration> migrationsToLog(List<Migration> declared) {
+    return declared;
   }
 
   /**
