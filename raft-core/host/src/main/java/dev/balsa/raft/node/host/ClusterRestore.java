@@ -86,11 +86,13 @@ public record ClusterRestore(
    */
   public static void requireNotInterrupted(LogEngine log, long ownClusterId) throws IOException {
     long id = log.identity().clusterId();
-    if (id >>> ID_HASH_BITS == ID_TAG
-        && id != ownClusterId
-        && LogDirectory.Contents.of(log).isUnused()) {
+    if (isRestoredCluster(id) && id != ownClusterId && LogDirectory.Contents.of(log).isUnused()) {
       throw new IllegalStateException(INTERRUPTED);
     }
+  }
+
+  static boolean isRestoredCluster(long clusterId) {
+    return clusterId >>> ID_HASH_BITS == ID_TAG;
   }
 
   /** Changes nothing before every check has passed. */
@@ -210,8 +212,7 @@ public record ClusterRestore(
         self,
         transport,
         answer ->
-            answer.clusterId() >>> ID_HASH_BITS == ID_TAG
-                && address.equals(answer.addresses().get(self)));
+            isRestoredCluster(answer.clusterId()) && address.equals(answer.addresses().get(self)));
   }
 
   /** A cluster that has already run with another directory of this member. */

@@ -167,6 +167,9 @@ final class GroupStarter {
   private record Found(RecoveredLog log, @Nullable GroupChange creation) {}
 
   private Found lookUp(long id, GroupStart.Origin origin, boolean mayReadmit) throws IOException {
+    if (running.isEmpty()) {
+      RestoredGroups.requireSuitable(context, id);
+    }
     RecoveredLog stored = context.storage.recover(id);
     if (stored != null) {
       origin

@@ -59,7 +59,7 @@ record RecoveryPlanner(
         from != 0 && (foundingsOf(related) > 1 || !related.stream().allMatch(ReplicaReport::votes));
     if (!isChosen && (hasQuorum(source) || related.stream().anyMatch(this::isLed))) {
       // Writes that it acknowledged from now on would be lost.
-      // 'balsa-admin recover --all' recognizes this refusal by its first four words.
+      // 'balsa-admin recover' recognizes this refusal by its first four words.
       throw refusal("it has a quorum; replace a lost replica by a move or a change of membership");
     }
     Set<Long> voters = new TreeSet<>(Set.of(source.host().id()));

@@ -35,6 +35,10 @@ final class RunningGroups {
     return table.find(id);
   }
 
+  boolean isEmpty() {
+    return table.size() == 0;
+  }
+
   void requireAbsent(long id) {
     if (table.find(id) != null) {
       throw new IllegalStateException(
