@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service;
+
+import static dev.balsa.raft.service.SessionRows.longAt;
+
+import java.security.MessageDigest;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest rows of busy sessions, before they enter {@link SessionRows}. Most results are
+ * acknowledged within milliseconds, and are then never hashed, sorted or checksummed. The table
+ * flushes a session before it looks at the rows in any other way, so no decision and no stored byte
+ * depends on what is held here.
+ *
+ * <p><b>Threads.</b> The one that applies commands.
+ */
+@NullMarked
+final class RecentRows {
+  private static final long MAX_BYTES = 1 << 20;
+
+  /** The heap of a window or a result, apart from the command and the row. */
+  private static final int OVERHEAD = 192;
+
+  private final SessionRows table;
+  private final Map<Long, Window> windows = new HashMap<>();
+  private long heldBytes;
+
+  private static final class Window {
+    final byte[] key;
+    byte[] row;
+
+    /** The highest sequence number of a result in the table when this window opened. */
+    final long highestStored;
+
+    /** The same, with the results here. */
+    long highest;
+
+    /** In ascending order, and all above {@link #highestStored}. */
+    final Queue<Result> results = new ArrayDeque<>();
+
+    Window(byte[] key, byte[] row, long highestStored) {
+      this.key = key;
+      this.row = row;
+      this.highestStored = highestStored;
+      this.highest = highestStored;
+    }
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Result(byte[] key, byte[] row, Fingerprint fingerprint) {
+    long heldBytes() {
+      return (long) OVERHEAD + row.length + fingerprint.content.length;
+    }
+  }
+
+  /** The first 16 bytes of a command's SHA-256. A small command is hashed only when needed. */
+  static final class Fingerprint {
+    /** Its offset in a result's row, after the time and the index. */
+    static final int OFFSET = 2 * Long.BYTES;
+
+    static final int BYTES = 16;
+
+    private static final int MAX_KEPT_BYTES = 4 << 10;
+    private static final ThreadLocal<MessageDigest> SHA_256 =
+        ThreadLocal.withInitial(SessionTable::newSha256);
+
+    private final boolean isHash;
+    private final byte[] content;
+
+    Fingerprint(byte[] command) {
+      isHash = command.length > MAX_KEPT_BYTES;
+      // A copy, because a codec may have passed this very array to apply, which may change it.
+      content = isHash ? SHA_256.get().digest(command) : command.clone();
+    }
+
+    /** Starts with the fingerprint. */
+    byte[] hash() {
+      return isHash ? content : SHA_256.get().digest(content);
+    }
+
+    byte[] fillIn(byte[] row) {
+      System.arraycopy(hash(), 0, row, OFFSET, BYTES);
+      return row;
+    }
+  }
+
+  RecentRows(SessionRows table) {
+    this.table = table;
+  }
+
+  /** The heap that these rows take; 0 only if there are none. */
+  long heldBytes() {
+    return heldBytes;
+  }
+
+  /** The row of a session or of a result, whether it is here or in the table. */
+  byte @Nullable [] get(byte[] key) {
+    Window window = windows.get(sessionOf(key));
+    if (window != null && key[0] == SessionRows.SESSION) {
+      return window.row;
+    }
+    return window != null && sequenceOf(key) > window.highest ? null : table.get(key);
+  }
+
+  /** Replaces the row of an open session, and removes the results that it newly acknowledges. */
+  void acknowledge(byte[] key, byte[] row, long before, long now) {
+    Window window = windows.get(sessionOf(key));
+    if (window == null) {
+      maybeFlush();
+      window = new Window(key, row, table.highestResultOf(sessionOf(key)));
+      windows.put(sessionOf(key), window);
+      heldBytes += OVERHEAD;
+    }
+    window.row = row;
+    if (window.highestStored > before) {
+      table.removeStoredResults(sessionOf(key), before, now);
+    }
+    while (!window.results.isEmpty() && sequenceOf(window.results.element().key) <= now) {
+      release(window.results.remove());
+    }
+  }
+
+  /** Adds a new result, whose row still lacks the fingerprint. */
+  void putResult(byte[] key, byte[] row, Fingerprint fingerprint) {
+    Window window = windows.get(sessionOf(key));
+    if (window == null || sequenceOf(key) <= window.highest) {
+      table.put(key, fingerprint.fillIn(row));
+      return;
+    }
+    Result result = new Result(key, row, fingerprint);
+    window.results.add(result);
+    window.highest = sequenceOf(key);
+    heldBytes += result.heldBytes();
+    table.count(key, row, 1);
+    maybeFlush();
+  }
+
+  private void release(Result result) {
+    heldBytes -= result.heldBytes();
+    table.count(result.key, result.row, -1);
+  }
+
+  /** The commands that are held here must not take the table's heap above its limit. */
+  private void maybeFlush() {
+    if (heldBytes > Math.min(MAX_BYTES, table.limits.maxBytes - table.bytes())) {
+      flush();
+    }
+  }
+
+  /** Moves all rows into the table. */
+  void flush() {
+    if (!windows.isEmpty()) {
+      List.copyOf(windows.keySet()).forEach(this::flush);
+    }
+  }
+
+  /** Moves the rows of the session that this key belongs to, if any, into the table. */
+  void flushFor(byte[] key) {
+    if (!windows.isEmpty() && (key[0] == SessionRows.SESSION || key[0] == SessionRows.RESULT)) {
+      flush(sessionOf(key));
+    }
+  }
+
+  private void flush(long session) {
+    Window window = windows.remove(session);
+    if (window != null) {
+      heldBytes -= OVERHEAD;
+      table.put(window.key, window.row);
+      for (Result result : window.results) {
+        release(result);
+        table.put(result.key, result.fingerprint.fillIn(result.row));
+      }
+    }
+  }
+
+  private static long sessionOf(byte[] key) {
+    return longAt(key, 1);
+  }
+
+  private static long sequenceOf(byte[] resultKey) {
+    return longAt(resultKey, 1 + Long.BYTES);
+  }
+}
