@@ -103,7 +103,8 @@ public final class Changer {
             current.founding(),
             current.isLevelPending(),
             current.leaseReads(),
-            current.origin()),
+            current.origin(),
+            current.branch()),
         null,
         "");
   }
@@ -215,7 +216,8 @@ public final class Changer {
             current.founding(),
             current.isLevelPending(),
             current.leaseReads(),
-            current.origin());
+            current.origin(),
+            current.branch());
     // A group that lost its founding id would draw another, which lagging members refuse.
     if (!MembershipCodec.hasSpaceForFounding(isJoint ? leave(next).membership() : next)) {
       return Result.invalid(

@@ -29,6 +29,7 @@ import java.util.Optional;
  * @param leaseReads whether leaders serve reads from a lease, and for how long
  * @param origin the {@link #originId} that a restore or a forced recovery has carried over from
  *     feature level 4 on; 0 if there was none
+ * @param branch where the latest recovery has left the old founding, from feature level 5 on
  */
 public record Membership(
     EntryId id,
@@ -42,7 +43,19 @@ public record Membership(
     Founding founding,
     boolean isLevelPending,
     LeaseReads leaseReads,
-    long origin) {
+    long origin,
+    Branch branch) {
+
+  /**
+   * What a recovery from a lost quorum has left behind. The algorithm only carries it.
+   *
+   * @param last the end of the source's log; later entries of the old founding were not taken over
+   * @param absentVoters the old voters that did not take part
+   */
+  public record Branch(EntryId last, IdSet absentVoters) {
+    /** The value of a group that has recorded no recovery. */
+    public static final Branch NONE = new Branch(EntryId.ZERO, IdSet.EMPTY);
+  }
 
   /** The feature level from which an {@link #originId} is carried over. */
   private static final int ORIGIN_LEVEL = 4;
@@ -56,6 +69,7 @@ public record Membership(
     Objects.requireNonNull(id, "id");
     Objects.requireNonNull(founding, "founding");
     Objects.requireNonNull(leaseReads, "leaseReads");
+    Objects.requireNonNull(branch, "branch");
     members = List.copyOf(members);
     isLevelPending &= featureLevel == 0 && !founding.isNone();
     IdSet named = voters.plus(outgoingVoters).plus(learners).plus(learnersNext);
@@ -82,6 +96,36 @@ public record Membership(
             "member " + MemberId.text(learnersNext.at(i)) + " is not an outgoing voter only");
       }
     }
+  }
+
+  /** A configuration without a branch. */
+  public Membership(
+      EntryId id,
+      List<Member> members,
+      IdSet voters,
+      IdSet outgoingVoters,
+      IdSet learners,
+      IdSet learnersNext,
+      boolean autoLeave,
+      int featureLevel,
+      Founding founding,
+      boolean isLevelPending,
+      LeaseReads leaseReads,
+      long origin) {
+    this(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending,
+        leaseReads,
+        origin,
+        Branch.NONE);
   }
 
   /** A configuration without an origin. */
@@ -194,7 +238,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   /** The same configuration with these descriptions of its members. */
@@ -211,7 +256,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   /** The same configuration at this feature level. */
@@ -228,7 +274,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   /** The same configuration with this founding. */
@@ -245,7 +292,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   /** The same configuration with this value of {@link #isLevelPending}. */
@@ -262,7 +310,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   /** The same configuration with these lease settings. */
@@ -279,7 +328,8 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
   }
 
   public boolean isJoint() {
@@ -350,7 +400,26 @@ public record Membership(
         founding,
         isLevelPending,
         leaseReads,
-        origin);
+        origin,
+        branch);
+  }
+
+  /** The same with this {@link #branch}. */
+  public Membership withBranch(Branch branch) {
+    return new Membership(
+        id,
+        members,
+        voters,
+        outgoingVoters,
+        learners,
+        learnersNext,
+        autoLeave,
+        featureLevel,
+        founding,
+        isLevelPending,
+        leaseReads,
+        origin,
+        branch);
   }
 
   /** Identifies the group's data across foundings: the id of its first founding, or 0 if none. */

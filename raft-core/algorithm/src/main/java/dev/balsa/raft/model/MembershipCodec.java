@@ -28,8 +28,11 @@ public final class MembershipCodec {
   /** Feature level 2: the lease length in nanoseconds and the drift bound follow the members. */
   private static final int LEASE_READS = 0x40;
 
-  /** Feature level 4: the origin comes last. */
+  /** Feature level 4: the origin follows. */
   private static final int ORIGIN = 0x20;
+
+  /** Feature level 5: the branch comes last. */
+  private static final int BRANCH = 0x10;
 
   private static final int VOTER = 1;
   private static final int OUTGOING = 2;
@@ -53,6 +56,9 @@ public final class MembershipCodec {
     LeaseReads leases = membership.leaseReads();
     boolean hasOrigin = membership.origin() != 0;
     int size = 1 + 1 + 4 + 4 + (leases.isOn() ? 8 + 8 : 0) + (hasOrigin ? 8 : 0);
+    Membership.Branch branch = membership.branch();
+    boolean hasBranch = !branch.equals(Membership.Branch.NONE);
+    size += hasBranch ? 8 + 8 + 4 + 8 * branch.absentVoters().size() : 0;
     for (String stored : Founding.Line.write(membership)) {
       byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
@@ -61,7 +67,7 @@ public final class MembershipCodec {
     }
     ByteBuffer out = ByteBuffer.allocate(size);
     int header = (membership.autoLeave() ? AUTO_LEAVE : 0) | (leases.isOn() ? LEASE_READS : 0);
-    out.put(VERSION).put((byte) (header | (hasOrigin ? ORIGIN : 0)));
+    out.put(VERSION).put((byte) (header | (hasOrigin ? ORIGIN : 0) | (hasBranch ? BRANCH : 0)));
     out.putInt(membership.featureLevel()).putInt(membership.members().size());
     for (int i = 0; i < contexts.size(); i++) {
       Member member = membership.members().get(i);
@@ -74,6 +80,11 @@ public final class MembershipCodec {
     }
     if (hasOrigin) {
       out.putLong(membership.origin());
+    }
+    if (hasBranch) {
+      out.putLong(branch.last().term()).putLong(branch.last().index());
+      out.putInt(branch.absentVoters().size());
+      Arrays.stream(branch.absentVoters().toArray()).forEach(out::putLong);
     }
     return out.array();
   }
@@ -115,7 +126,7 @@ public final class MembershipCodec {
     requireKnown(version == VERSION, "a configuration of version ", version);
     int header = in.get();
     requireKnown(
-        (header & ~(AUTO_LEAVE | LEASE_READS | ORIGIN)) == 0,
+        (header & ~(AUTO_LEAVE | LEASE_READS | ORIGIN | BRANCH)) == 0,
         "a configuration with the flags ",
         header);
     int featureLevel = in.getInt();
@@ -147,6 +158,7 @@ public final class MembershipCodec {
     LeaseReads leases =
         (header & LEASE_READS) == 0 ? LeaseReads.OFF : new LeaseReads(in.getLong(), in.getDouble());
     long origin = (header & ORIGIN) == 0 ? 0 : in.getLong();
+    Membership.Branch branch = (header & BRANCH) == 0 ? Membership.Branch.NONE : readBranch(in);
     require(!in.hasRemaining(), "%d bytes too many", in.remaining());
     return new Membership(
             id,
@@ -158,7 +170,17 @@ public final class MembershipCodec {
             (header & AUTO_LEAVE) != 0,
             featureLevel)
         .withLeaseReads(leases)
-        .withOrigin(origin);
+        .withOrigin(origin)
+        .withBranch(branch);
+  }
+
+  private static Membership.Branch readBranch(ByteBuffer in) {
+    EntryId last = new EntryId(in.getLong(), in.getLong());
+    int count = in.getInt();
+    require(count >= 0 && count <= MAX_MEMBERS, "a branch of %d voters", count);
+    long[] absent = new long[count];
+    Arrays.setAll(absent, i -> in.getLong());
+    return new Membership.Branch(last, IdSet.of(absent));
   }
 
   private static IdSet withFlag(List<Member> members, int[] flags, int flag) {

@@ -19,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Round trips of any configuration, and bytes that mean harm. */
 class MembershipCodecTest {
+  private static final Membership.Branch BRANCH =
+      new Membership.Branch(new EntryId(3, 40), IdSet.of(2, 3));
   private static final EntryId ID = new EntryId(3, 17);
 
   /** Any configuration of up to eight members with every mixture of roles. */
@@ -98,8 +100,17 @@ class MembershipCodecTest {
   }
 
   @Test
+  void aBranchIsReadAndItsCountIsChecked() {
+    Membership recovered = TestNode.boundVoters(1).at(ID).withBranch(BRANCH);
+    byte[] bytes = MembershipCodec.encode(recovered);
+    assertThat(MembershipCodec.decode(ID, bytes)).isEqualTo(recovered);
+    ByteBuffer.wrap(bytes).putInt(bytes.length - 20, Integer.MAX_VALUE);
+    assertThatThrownBy(() -> MembershipCodec.decode(ID, bytes)).hasMessageContaining("a branch of");
+  }
+
+  @Test
   void everyShorterPrefixIsRefused() {
-    byte[] bytes = MembershipCodec.encode(TestNode.boundVoters(1, 2, 3));
+    byte[] bytes = MembershipCodec.encode(TestNode.boundVoters(1, 2, 3).withBranch(BRANCH));
     for (int length = 0; length < bytes.length; length++) {
       byte[] prefix = Arrays.copyOf(bytes, length);
       assertThatThrownBy(() -> MembershipCodec.decode(ID, prefix))

@@ -36,6 +36,8 @@ record RecoveryPlanner(
   /** Puts the new founding's entries after those of replicas that have not answered. */
   private static final long TERM_GAP = 1L << 20;
 
+  private static final int BRANCH_FEATURE_LEVEL = 5;
+
   /** {@code from} is the source, or 0 for the furthest. Throws {@link RefusedException}. */
   RecoveryPlan plan(long from) {
     List<ReplicaReport> current =
@@ -219,7 +221,21 @@ record RecoveryPlanner(
         old.founding().successor(Math.max(highest, plan.superseded().index()), seed, ended),
         false,
         old.leaseReads(),
-        old.origin());
+        old.origin(),
+        old.featureLevel() < BRANCH_FEATURE_LEVEL ? Membership.Branch.NONE : branch(source, plan));
+  }
+
+  /** Lets the diagnosis see that a returning replica has more than the source had. */
+  private static Membership.Branch branch(ReplicaReport source, RecoveryPlan plan) {
+    Membership old = source.members();
+    long[] absent =
+        old.members().stream()
+            .mapToLong(Member::id)
+            .filter(id -> old.isVoter(id) || old.branch().absentVoters().contains(id))
+            .filter(id -> !plan.voters().contains(id))
+            .toArray();
+    long index = Math.max(source.last().index(), source.commit());
+    return new Membership.Branch(new EntryId(source.last().term(), index), IdSet.of(absent));
   }
 
   private RefusedException refusal(String why) {

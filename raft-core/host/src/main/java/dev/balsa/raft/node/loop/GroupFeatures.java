@@ -99,7 +99,7 @@ public final class GroupFeatures<R> {
     GroupReplacement replacement =
         new GroupReplacement(context, loop, core, peers, log, gate::onLoss);
     this.snapshots = new GroupSnapshots(context, loop, core, applier, host.log());
-    this.status = new GroupStatus(core, snapshots::allFailures);
+    this.status = new GroupStatus(context, core, snapshots::allFailures);
     this.control = applier.control();
     CheckControl checked = control == null ? null : control.checks().orElse(null);
     this.odd = new OddReplicas(context, loop, core, status::last, checked);
@@ -248,6 +248,11 @@ public final class GroupFeatures<R> {
   /** Whether the state machine is so far behind that requests time out. For any thread. */
   public boolean isApplyStalled() {
     return lag.isStalled();
+  }
+
+  /** See {@code RaftNode.isElectionOverdue}. For any thread. */
+  public boolean isElectionOverdue() {
+    return status.isElectionOverdue();
   }
 
   /** Whether this member leads, and another cannot catch up. For any thread. */

@@ -6,6 +6,7 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -18,7 +19,10 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,6 +53,9 @@ public final class GroupRecovery implements GroupPart {
   /** The successor for which the state is, or is being, set aside. */
   private Founding keptFor = Founding.NONE;
 
+  /** The log with which this replica has last met a successor. Any thread reads it. */
+  private volatile @Nullable StoredLog supersededLog;
+
   private boolean isKeeping;
   private boolean isCopying;
   private long retryAt;
@@ -78,6 +85,11 @@ public final class GroupRecovery implements GroupPart {
   /** The founding that has superseded this replica's; {@link Founding#NONE} if none is known. */
   public Founding successor() {
     return core.successor();
+  }
+
+  /** See {@code RaftNode.supersededLog}. For any thread. */
+  public Optional<StoredLog> supersededLog() {
+    return Optional.ofNullable(supersededLog);
   }
 
   /** Whether this replica takes part in the elections of its founding. */
@@ -167,6 +179,7 @@ public final class GroupRecovery implements GroupPart {
           group.id(),
           status().last());
       keptFor = successor;
+      supersededLog = new StoredLog(status().membership(), status().last(), List.of());
       wake.run();
       if (snapshots.durable() == null) {
         isKeeping = true;

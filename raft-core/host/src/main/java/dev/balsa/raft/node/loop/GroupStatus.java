@@ -4,6 +4,7 @@ package dev.balsa.raft.node.loop;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
+import dev.balsa.raft.node.context.HostContext;
 import java.util.List;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -15,6 +16,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class GroupStatus {
+  /** Split votes can take a few election timeouts. */
+  private static final int OVERDUE_ELECTIONS = 5;
+
+  private final HostContext context;
   private final GroupCore core;
   private final IntSupplier snapshotFailures;
   private volatile Status published;
@@ -22,7 +27,12 @@ final class GroupStatus {
   /** Heartbeats change only the peers' progress, which is published when a reader wants it. */
   private volatile boolean wasRead;
 
-  GroupStatus(GroupCore core, IntSupplier snapshotFailures) {
+  /** When the replica started, or last lost its leader. */
+  private volatile long leaderLostAtNanos;
+
+  GroupStatus(HostContext context, GroupCore core, IntSupplier snapshotFailures) {
+    this.context = context;
+    this.leaderLostAtNanos = context.clock.nanoTime();
     this.core = core;
     this.snapshotFailures = snapshotFailures;
     this.published = core.status();
@@ -53,8 +63,19 @@ final class GroupStatus {
     if (wasRead) {
       wasRead = false;
     }
-    published = withSnapshotFailures(core.status(), failures);
+    Status next = withSnapshotFailures(core.status(), failures);
+    if (next.leader() == 0 && published.leader() != 0) {
+      leaderLostAtNanos = context.clock.nanoTime();
+    }
+    published = next;
     return true;
+  }
+
+  /** See {@code RaftNode.isElectionOverdue}. */
+  boolean isElectionOverdue() {
+    long timeoutNanos = context.options.tick().toNanos() * context.options.electionTicks();
+    return published.leader() == 0
+        && context.clock.nanoTime() - leaderLostAtNanos > OVERDUE_ELECTIONS * timeoutNanos;
   }
 
   private static Status withSnapshotFailures(Status status, int failures) {
