@@ -4,6 +4,7 @@ package dev.balsa.admin;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.netty.handler.ssl.NotSslRecordException;
+import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
@@ -16,12 +17,20 @@ final class AdminException extends RuntimeException {
   final boolean isUnknown;
   final boolean isRetryable;
 
+  /** The host's code for it, or else its reason, such as {@code LEARNER_BEHIND}. May be empty. */
+  final String reason;
+
   AdminException(String message) {
     this(message, false, false);
   }
 
   AdminException(String message, boolean isUnknown, boolean isRetryable) {
+    this(message, isUnknown, isRetryable, "");
+  }
+
+  AdminException(String message, boolean isUnknown, boolean isRetryable, String reason) {
     super(message);
+    this.reason = reason;
     this.isUnknown = isUnknown;
     this.isRetryable = isRetryable;
   }
@@ -57,7 +66,15 @@ final class AdminException extends RuntimeException {
     return new AdminException(
         String.valueOf(status.getDescription()),
         !outcome.equals("refused"),
-        "true".equals(trailers.get(key("balsa-retryable"))));
+        "true".equals(trailers.get(key("balsa-retryable"))),
+        reasonOf(trailers));
+  }
+
+  private static String reasonOf(Metadata trailers) {
+    byte[] code = trailers.get(Metadata.Key.of("balsa-code-bin", Metadata.BINARY_BYTE_MARSHALLER));
+    return code == null
+        ? Objects.requireNonNullElse(trailers.get(key("balsa-reason")), "")
+        : new String(code, StandardCharsets.UTF_8);
   }
 
   private static Metadata.Key<String> key(String name) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.admin;
 
-import dev.balsa.remote.proto.AddRequest;
 import dev.balsa.remote.proto.CreateRequest;
 import dev.balsa.remote.proto.GroupReport;
 import dev.balsa.remote.proto.MoveRequest;
@@ -44,7 +43,8 @@ import picocli.CommandLine.ScopeType;
       ReplicaCommands.Restart.class,
       SessionCommands.Show.class,
       SessionCommands.SetLimits.class,
-      PlacementCommands.Recover.class,
+      AddCommand.class,
+      RecoverCommand.class,
       PlacementCommands.Resize.class,
       PlacementCommands.Unexpected.class,
       PlacementCommands.Discard.class,
@@ -136,7 +136,14 @@ public final class AdminTool {
     return 3;
   }
 
+  /** For a command that changes the service. */
   Calls connect(long group) throws InterruptedException {
+    Calls calls = connectToRead(group);
+    CopyCheck.requireOneProcessPerMember(endpoints, calls.survey(), group);
+    return calls;
+  }
+
+  Calls connectToRead(long group) throws InterruptedException {
     Calls calls = survey(group);
     if (group != 0) {
       calls.survey().replicasOf(group); // refuses a group that runs nowhere
@@ -196,7 +203,7 @@ public final class AdminTool {
     return Target.newBuilder().setGroup(group).setMember(member).build();
   }
 
-  private static boolean meansHosts(Calls calls, Group group) {
+  static boolean meansHosts(Calls calls, Group group) {
     return group.id == 0 && calls.survey().newest().getSharded();
   }
 
@@ -208,7 +215,7 @@ public final class AdminTool {
 
   @Command(description = "List the hosts.")
   void hosts() throws InterruptedException {
-    Calls calls = connect(0);
+    Calls calls = connectToRead(0);
     Survey survey = calls.survey();
     List<Long> draining = null;
     // Only this column needs a quorum.
@@ -236,7 +243,7 @@ public final class AdminTool {
 
   @Command(description = "List the shards with their placement and moves.")
   void shards() throws InterruptedException {
-    Calls calls = connect(0);
+    Calls calls = connectToRead(0);
     Placement placement = calls.placement();
     terminal.print(Listings.shards(placement, Problems.outages(calls)));
     if (placement.getUnexpectedCount() > 0) {
@@ -249,7 +256,7 @@ public final class AdminTool {
   void repairs(@Mixin Group group) throws InterruptedException {
     terminal.print(
         Listings.repairs(
-            connect(group.id).survey().answered.values().stream()
+            connectToRead(group.id).survey().answered.values().stream()
                 .map(Survey.Host::report)
                 .toList()));
   }
@@ -273,36 +280,6 @@ public final class AdminTool {
     }
     calls.transfer(group.id, member);
     terminal.done("member " + member + " leads group " + report.getId());
-  }
-
-  @Command(
-      description = "Add a learner, or a host for shards. Start it with join and a never-used id.")
-  void add(
-      @Parameters(paramLabel = "ID") long id,
-      @Parameters(paramLabel = "PEER_ADDRESS") String address,
-      @Option(
-              names = "--client-address",
-              paramLabel = "HOST:PORT",
-              defaultValue = "",
-              description = "A learner's remote port.")
-          String clientAddress,
-      @Mixin Group group)
-      throws InterruptedException {
-    AddRequest request =
-        AddRequest.newBuilder()
-            .setGroup(group.id)
-            .setMember(id)
-            .setPeerAddress(address.strip())
-            .setClientAddress(clientAddress.strip())
-            .build();
-    Calls calls = connect(group.id);
-    if (meansHosts(calls, group)) {
-      calls.onAny(id, stub -> stub.add(request));
-      terminal.done("added host " + id);
-    } else {
-      calls.onLeader(group.id, stub -> stub.add(request));
-      terminal.done("added learner " + id);
-    }
   }
 
   @Command(description = "Make a learner a voter, once it has caught up.")

@@ -153,7 +153,7 @@ final class BackupCommands {
         throw new IllegalArgumentException(
             "the catalog cannot be restored without its shards; leave out --group");
       }
-      Calls calls = tool.connect(group.id);
+      Calls calls = tool.connectToRead(group.id);
       long main = calls.survey().newest().getMainGroup();
       long first = group.id == 0 ? main : group.id;
       if (group.id == 0) {

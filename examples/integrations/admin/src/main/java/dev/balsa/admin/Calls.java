@@ -240,7 +240,8 @@ final class Calls {
       if (!failure.isRetryable
           || (isUnknown && !isRepeatable)
           || System.nanoTime() - firstFailure > timeout.toNanos()) {
-        throw new AdminException(String.valueOf(failure.getMessage()), isUnknown, false);
+        throw new AdminException(
+            String.valueOf(failure.getMessage()), isUnknown, false, failure.reason);
       }
       Thread.sleep(PAUSE_MILLIS);
     }

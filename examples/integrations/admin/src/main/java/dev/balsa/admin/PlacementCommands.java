@@ -6,7 +6,6 @@ import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.MemberReport;
 import dev.balsa.remote.proto.Placement;
-import dev.balsa.remote.proto.RecoveryReport;
 import dev.balsa.remote.proto.StoredReplica;
 import java.io.IOException;
 import java.util.List;
@@ -14,15 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The commands that resize or recover one group, and settle replicas that the catalog does not
- * expect.
- */
+/** The commands that resize one group, and settle replicas that the catalog does not expect. */
 @NullMarked
 final class PlacementCommands {
   private PlacementCommands() {}
@@ -52,15 +47,6 @@ final class PlacementCommands {
     @Parameters(paramLabel = "SHARD", arity = "0..1", description = "A shard's id, or 'catalog'.")
     String name = "";
 
-    Calls connect() throws InterruptedException {
-      Calls calls = tool.connect(0);
-      if (!calls.survey().newest().getSharded()) {
-        throw new AdminException(
-            "this service has one group and no shards; use add and remove, or see 'status' after a lost quorum");
-      }
-      return calls;
-    }
-
     long group(Survey survey) {
       try {
         return Syntax.isCatalog(name) ? survey.newest().getMainGroup() : Syntax.number(name);
@@ -72,64 +58,6 @@ final class PlacementCommands {
 
     String subject() {
       return Syntax.isCatalog(name) ? "the catalog" : "shard " + name;
-    }
-  }
-
-  @Command(
-      name = "recover",
-      description = "Recover a shard or the catalog from a lost quorum. Writes may be lost.")
-  static final class Recover extends OnShardOrCatalog {
-    @Option(
-        names = "--from",
-        paramLabel = "HOST",
-        description = "The replica to continue from; by default the furthest.")
-    long from;
-
-    @Option(
-        names = "--all",
-        description = "Recover the catalog and every shard that has no quorum, with one plan.")
-    boolean isAll;
-
-    @Override
-    public Integer call() throws InterruptedException, IOException {
-      if (isAll ? !name.isEmpty() || from != 0 : name.isEmpty()) {
-        throw new IllegalArgumentException("pass either SHARD, which can have --from, or --all");
-      }
-      Calls calls = connect();
-      if (isAll) {
-        return new RecoverAll(calls, tool.terminal).run(this);
-      }
-      long id = group(calls.survey());
-      RecoveryReport plan = calls.read(stub -> stub.planRecovery(AdminTool.target(id, from)));
-      Table table = new Table("host", "becomes", "term", "last", "commit", "problem");
-      for (StoredReplica each : plan.getReplicasList()) {
-        table.add(
-            each.getHost(),
-            roleOf(plan, each.getHost()),
-            each.getLastTerm(),
-            each.getLastIndex(),
-            each.getCommit(),
-            each.getProblem());
-      }
-      for (long host : plan.getUnreachableList()) {
-        table.add(host, roleOf(plan, host), null, null, null, "unreachable");
-      }
-      String what = subject() + " from host " + plan.getSource();
-      if (isConfirmed(
-          table,
-          plan.getWarningsList(),
-          "recovers " + what + ", and confirms that the unreachable hosts are stopped")) {
-        calls.onAnyUntimed(stub -> stub.recover(plan));
-        tool.terminal.done("recovered " + what + "; its voters are hosts " + plan.getVotersList());
-      }
-      return 0;
-    }
-
-    private static @Nullable String roleOf(RecoveryReport plan, long host) {
-      if (plan.getVotersList().contains(host)) {
-        return host == plan.getSource() ? "source" : "voter";
-      }
-      return plan.getLearnersList().contains(host) ? "learner" : null;
     }
   }
 
@@ -146,7 +74,10 @@ final class PlacementCommands {
 
     @Override
     public Integer call() throws InterruptedException, IOException {
-      Calls calls = connect();
+      Calls calls = tool.connect(0);
+      if (!calls.survey().newest().getSharded()) {
+        throw new AdminException("this service has one group and no shards; use add and remove");
+      }
       long id = group(calls.survey());
       HostReport cluster = calls.survey().newest();
       List<Long> known = cluster.getHostsList().stream().map(MemberReport::getId).toList();
@@ -206,7 +137,7 @@ final class PlacementCommands {
   static final class Unexpected extends ReplicaCommands.Subcommand {
     @Override
     public Integer call() throws InterruptedException {
-      tool.terminal.print(Listings.unexpected(tool.connect(0).unexpected()));
+      tool.terminal.print(Listings.unexpected(tool.connectToRead(0).unexpected()));
       return 0;
     }
   }

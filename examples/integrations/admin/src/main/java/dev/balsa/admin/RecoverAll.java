@@ -2,6 +2,7 @@
 package dev.balsa.admin;
 
 import dev.balsa.raft.shard.Shards;
+import dev.balsa.remote.proto.HostReport;
 import dev.balsa.remote.proto.RecoveryReport;
 import dev.balsa.remote.proto.ShardReport;
 import java.io.IOException;
@@ -36,19 +37,21 @@ final class RecoverAll {
   }
 
   int run(PlacementCommands.Planned command) throws InterruptedException, IOException {
-    plan(Set.of(CATALOG), /* isPreview= */ false);
+    HostReport service = calls.survey().newest();
+    plan(Set.of(service.getMainGroup()), /* isPreview= */ false);
     boolean hasCatalog = plans.isEmpty() && left.isEmpty();
-    if (left.isEmpty()) {
+    if (service.getSharded() && left.isEmpty()) {
       plan(shardsWithoutLeader(hasCatalog), /* isPreview= */ !hasCatalog);
     }
     Set<Long> unreachable = new TreeSet<>();
     plans.values().forEach(plan -> unreachable.addAll(plan.getUnreachableList()));
+    CopyCheck.requireStopped(calls, unreachable);
     if (plans.isEmpty()) {
       terminal.print(table("recover"));
       terminal.warn(left.isEmpty() ? "every group has a quorum" : "no group can be recovered");
     } else if (command.isConfirmed(
         table("recover"),
-        warnings(hasCatalog),
+        warnings(service.getSharded() && !hasCatalog),
         "recovers %s groups, and confirms that the unreachable hosts %s are stopped"
             .formatted(plans.size(), unreachable))) {
       carryOut();
@@ -98,7 +101,8 @@ final class RecoverAll {
   private Map<Long, RecoveryReport> ask(
       Set<Long> groups, boolean isPreview, Map<Long, AdminException> refusals)
       throws InterruptedException {
-    return calls.forEach(
+    return Plans.ask(
+        calls,
         groups,
         id ->
             stub ->
@@ -111,9 +115,8 @@ final class RecoverAll {
   /** Records why a group has no plan, unless it needs none. A plan has no unknown outcome. */
   private void leave(long group, AdminException refusal) {
     plans.remove(group);
-    String why = String.valueOf(refusal.getMessage());
-    if (!why.contains("it has a quorum")) {
-      left.put(group, new AdminException(why));
+    if (!Plans.hasQuorum(refusal)) {
+      left.put(group, new AdminException(String.valueOf(refusal.getMessage())));
     }
   }
 
@@ -172,7 +175,7 @@ final class RecoverAll {
         .toList();
   }
 
-  private List<String> warnings(boolean hasCatalog) {
+  private List<String> warnings(boolean lacksCatalog) {
     Map<String, List<String>> groups = new LinkedHashMap<>();
     for (RecoveryReport plan : plans.values()) {
       for (String warning : plan.getWarningsList()) {
@@ -183,7 +186,7 @@ final class RecoverAll {
     }
     List<String> lines = new ArrayList<>();
     groups.forEach((warning, ids) -> lines.add("group " + String.join(",", ids) + ": " + warning));
-    if (!hasCatalog) {
+    if (lacksCatalog) {
       lines.add("shards that no reachable host runs are listed once the catalog has a quorum");
     }
     return lines;

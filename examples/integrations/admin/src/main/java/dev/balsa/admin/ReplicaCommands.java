@@ -87,7 +87,7 @@ final class ReplicaCommands {
   static final class Halted extends OnGroup {
     @Override
     public Integer call() throws InterruptedException {
-      Calls calls = tool.connect(group.id);
+      Calls calls = tool.connectToRead(group.id);
       Survey survey = calls.survey();
       Table table = new Table("group", "member", "index", "promised", "command", "failure");
       for (long id : survey.replicas.keySet()) {

@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -180,6 +181,7 @@ final class RestoreCommand extends BackupCommands.OnFile {
       host.machineDirectory(machines);
     }
     return backup -> {
+      requireWholeService(backup);
       require(
           machines != null || backup.info().parts().stream().noneMatch(part -> part.isDurable()),
           "the backup holds databases; name their directory with --machine-dir");
@@ -216,6 +218,17 @@ final class RestoreCommand extends BackupCommands.OnFile {
     };
   }
 
+  /** Without a catalog no service would start the shard, and the new cluster would be empty. */
+  private static void requireWholeService(Backup backup) {
+    BackupPart first = backup.info().parts().get(0);
+    // Only a shard's part names a service other than its own group.
+    if (!backup.info().isSharded() && first.source().service() != first.source().origin()) {
+      throw new AdminException(
+          "%s holds only shard %s, and a new cluster needs a backup of the whole service; use one, or restore this shard into a running cluster with --shard %s"
+              .formatted(backup, first.group(), first.group()));
+    }
+  }
+
   private Members founders() {
     Members founders = Members.of(members.toArray(String[]::new));
     if (!clientAddresses.isEmpty()) {
@@ -241,6 +254,21 @@ final class RestoreCommand extends BackupCommands.OnFile {
         !isStandardStream() || tool.terminal.isConfirmed(),
         "standard input is the backup, so it cannot confirm; pass --yes");
     Calls calls = tool.connect(0);
+    if (!calls.survey().newest().getSharded()) {
+      throw new AdminException(
+          "this service has one group and no shards; restore its backup into a new cluster, with --id, --members and --data-dir");
+    }
+    // The host that restores takes the operator's word for hosts that it cannot reach.
+    List<Long> running =
+        calls.survey().replicas.getOrDefault(lost, Map.of()).entrySet().stream()
+            .filter(each -> stopped.contains(each.getKey()) && each.getValue().getCommit() > 0)
+            .map(Map.Entry::getKey)
+            .toList();
+    if (!running.isEmpty()) {
+      throw new AdminException(
+          "shard %s still runs: hosts %s hold its data and answer this tool; stop them, or leave them out of --stopped"
+              .formatted(lost, running));
+    }
     // The placement does not list a deleted shard.
     Optional<ShardReport> report = find(calls, lost);
     List<Long> hosts = report.map(ShardReport::getHostsList).orElse(List.of());

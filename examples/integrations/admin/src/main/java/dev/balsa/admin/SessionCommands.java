@@ -23,7 +23,7 @@ final class SessionCommands {
   static final class Show extends ReplicaCommands.OnGroup {
     @Override
     public Integer call() throws InterruptedException {
-      Survey survey = tool.connect(group.id).survey();
+      Survey survey = tool.connectToRead(group.id).survey();
       Table table =
           new Table(
               "group",

@@ -2,13 +2,19 @@
 package dev.balsa.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.RemoteClient;
 import dev.balsa.remote.TestCluster;
+import dev.balsa.remote.TestCluster.Total;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.BackupChunk;
 import dev.balsa.remote.proto.BackupsGrpc;
@@ -43,6 +49,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(300)
 class BackupCommandsTest {
@@ -197,6 +205,53 @@ class BackupCommandsTest {
     input = Files.readAllBytes(file);
     restoreCluster(1, true);
     assertThat(List.of(add(restored, 7, 0), add(restored, 8, 0))).containsExactly(70L, 80L);
+  }
+
+  @Test
+  void aShardsBackupDoesNotFoundACluster() throws Exception {
+    start(1, true, Authorizer.ALLOW_ALL);
+    run(0, "create 7 --hosts 1");
+    run(0, "backup %s --group 7", file);
+    Path target = directory.resolve("target");
+
+    fails(
+        1,
+        "holds only shard 7",
+        "restore %s --id 1 --members 1=127.0.0.1:1 --data-dir %s",
+        file,
+        target);
+    assertThat(target).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aServiceOfTheOtherKindDoesNotStartOnARestoredDirectory(boolean isSharded) throws Exception {
+    start(1, isSharded, Authorizer.ALLOW_ALL);
+    long group = isSharded ? 1 : 0;
+    if (isSharded) {
+      run(0, "create 1 --hosts 1");
+    }
+    add(cluster, group, 5);
+    run(0, "backup -");
+    input = piped.toByteArray();
+
+    assertThatThrownBy(() -> restoreCluster(1, !isSharded))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining(isSharded ? "a backup with shards" : "groups [1] without a catalog");
+
+    // The refusal has changed nothing, and ends once the backup's groups have run.
+    RaftHost host = restored.host(1).host;
+    if (isSharded) {
+      var shards = Shards.on(host, Codec.LONG, id -> new Total()).supportedVersion(2).start();
+      assertThat(shards.read(1, machine -> machine.total).get()).isEqualTo(5);
+    } else {
+      Total machine = new Total();
+      RaftNode<?> node = host.group(1, machine);
+      assertThat(node.read(() -> machine.total).get()).isEqualTo(5);
+      host.stopGroup(1).get();
+      var shards = Shards.on(host, Codec.LONG, id -> new Total()).supportedVersion(2).start();
+      assertThat(shards.list().get()).isEmpty();
+    }
   }
 
   @Test

@@ -40,16 +40,15 @@ class RecoverAllTest {
 
       cluster.host(2).stop();
       cluster.host(3).stop();
-      TestCluster.await(
-          () ->
-              Stream.of(Shards.CATALOG_GROUP, 7L, 8L)
-                  .allMatch(id -> host.host.find(id).orElseThrow().status().leader() == 0));
       var founding = host.host.find(6).orElseThrow().status().membership().founding();
 
+      // At once, while host 1 still names the old leaders.
       Invocation plan = Invocation.of(all + " --dry-run --yes").exits(0);
       assertThat(plan.column("group")).startsWith(CATALOG, "7", "8").doesNotContain("6");
       assertThat(plan.err()).contains("group catalog,7,8: hosts [2, 3] must be stopped");
       assertThat(Invocation.of(all).exits(1).err()).contains("not confirmed");
+      assertThat(Invocation.of(tool + "recover 7").exits(1).err()).contains("needs the catalog");
+      assertThat(Invocation.of(tool + "recover").exits(2).err()).contains("either SHARD");
       assertThat(host.shards.catalog().status().leader()).isZero();
 
       Invocation done = Invocation.of(all + " --yes").exits(1);
@@ -64,9 +63,8 @@ class RecoverAllTest {
   }
 
   @Test
-  void needsEitherAShardOrAll() {
-    Invocation.of("recover").exits(2);
-    Invocation.of("recover 7 --all").exits(2);
+  void allExcludesAShardAndASource() {
+    assertThat(Invocation.of("recover 7 --all").exits(2).err()).contains("either SHARD");
     assertThat(Invocation.of("recover --all --from 1").exits(2).err()).contains("either SHARD");
   }
 

@@ -38,6 +38,9 @@ public final class RefusedException extends RaftException {
    */
   public static final String CONDITION_NOT_MET = "CONDITION_NOT_MET";
 
+  /** The {@link #code} of a refusal to recover a group that has a quorum. */
+  public static final String HAS_QUORUM = "HAS_QUORUM";
+
   private static final long serialVersionUID = 1;
 
   private final transient Refusal refusal;

@@ -61,8 +61,10 @@ record RecoveryPlanner(
         from != 0 && (foundingsOf(related) > 1 || !related.stream().allMatch(ReplicaReport::votes));
     if (!isChosen && (hasQuorum(source) || related.stream().anyMatch(this::isLed))) {
       // Writes that it acknowledged from now on would be lost.
-      // 'balsa-admin recover' recognizes this refusal by its first four words.
-      throw refusal("it has a quorum; replace a lost replica by a move or a change of membership");
+      // The balsa-admin of 9230b7e9 recognizes this refusal by its first four words.
+      throw refusal(
+          "it has a quorum; replace a lost replica by a move or a change of membership",
+          RefusedException.HAS_QUORUM);
     }
     Set<Long> voters = new TreeSet<>(Set.of(source.host().id()));
     List<Long> learners = new ArrayList<>();
@@ -239,8 +241,12 @@ record RecoveryPlanner(
   }
 
   private RefusedException refusal(String why) {
+    return refusal(why, "");
+  }
+
+  private RefusedException refusal(String why, String code) {
     return new RefusedException(
-        new Refusal(
-            Refusal.Reason.INVALID_CHANGE, 0, "cannot recover group " + group + ": " + why));
+        new Refusal(Refusal.Reason.INVALID_CHANGE, 0, "cannot recover group " + group + ": " + why),
+        code);
   }
 }

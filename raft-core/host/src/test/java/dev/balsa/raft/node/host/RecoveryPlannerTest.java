@@ -13,6 +13,7 @@ import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.node.RecoveryPlan;
+import dev.balsa.raft.node.RefusedException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -51,7 +52,11 @@ class RecoveryPlannerTest {
     LongStream.of(3, 4, 5).forEach(id -> runs(id, 0));
     assertThat(planWithoutCheckQuorum().voters()).containsExactly(3L, 4L, 5L);
     runs(2, 0);
-    assertThatThrownBy(this::planWithoutCheckQuorum).hasMessageContaining("it has a quorum");
+    assertThatThrownBy(this::planWithoutCheckQuorum)
+        .hasMessageContaining("it has a quorum")
+        .isInstanceOfSatisfying(
+            RefusedException.class,
+            e -> assertThat(e.code()).isEqualTo(RefusedException.HAS_QUORUM));
   }
 
   @Test
