@@ -10,6 +10,7 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import java.time.Duration;
@@ -196,7 +197,7 @@ final class HostHealth {
   }
 
   private static boolean serves(RaftNode<?> node) {
-    return hasLeader(node) && !node.isRestoring() && !node.isReopening();
+    return node.condition().permits(Use.READY) && hasLeader(node);
   }
 
   private static boolean hasLeader(RaftNode<?> node) {

@@ -44,6 +44,7 @@ public final class RepairStatus {
   private final Kind kind;
   private final Phase phase;
   private final String description;
+  private final String problem;
   private final List<IndexRange> missing;
   private final List<Long> peersAsked;
 
@@ -52,24 +53,41 @@ public final class RepairStatus {
       Kind kind,
       Phase phase,
       String description,
+      String problem,
       List<IndexRange> missing,
       List<Long> peersAsked) {
     this.group = group;
     this.kind = Objects.requireNonNull(kind, "kind");
     this.phase = Objects.requireNonNull(phase, "phase");
     this.description = Objects.requireNonNull(description, "description");
+    this.problem = problem;
     this.missing = List.copyOf(missing);
     this.peersAsked = List.copyOf(peersAsked);
   }
 
   /** A status that names no indexes and no peers. */
   public static RepairStatus of(long group, Kind kind, Phase phase, String description) {
-    return new RepairStatus(group, kind, phase, description, List.of(), List.of());
+    return new RepairStatus(group, kind, phase, description, "", List.of(), List.of());
   }
 
   /** The same status, with what is missing and who was asked for it. */
   public RepairStatus with(List<IndexRange> missing, List<Long> peersAsked) {
-    return new RepairStatus(group, kind, phase, description, missing, peersAsked);
+    return new RepairStatus(group, kind, phase, description, problem, missing, peersAsked);
+  }
+
+  /**
+   * Internal: the same status, with a {@link #problem}.
+   *
+   * @hidden
+   */
+  @SuppressWarnings("InvalidBlockTag") // javadoc allows @hidden on methods
+  public RepairStatus withProblem(String problem) {
+    return new RepairStatus(group, kind, phase, description, problem, missing, peersAsked);
+  }
+
+  /** The runbook section that the description names, such as {@code stale-directory}; or empty. */
+  public String problem() {
+    return problem;
   }
 
   /** The group, or {@link #ALL_GROUPS}. */
@@ -109,6 +127,7 @@ public final class RepairStatus {
         && kind == that.kind
         && phase == that.phase
         && description.equals(that.description)
+        && problem.equals(that.problem)
         && missing.equals(that.missing)
         && peersAsked.equals(that.peersAsked);
   }

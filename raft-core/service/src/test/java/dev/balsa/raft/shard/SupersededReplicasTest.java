@@ -9,10 +9,14 @@ import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +58,18 @@ class SupersededReplicasTest {
           .isInstanceOf(RefusedException.class);
       assertThat(status(id, shard).foundingConflict()).startsWith("this replica is superseded");
       assertThat(hosts.running.get(id).storedGroups()).contains(shard);
+      RaftNode<?> node = hosts.running.get(id).find(shard).orElseThrow();
+      assertThat(node.condition().has(Limit.SUPERSEDED)).isTrue();
+      assertThat(node.problems()).containsExactly("superseded-replica");
+      assertRefusedAsSuperseded(node.readLocally(() -> 0));
+      assertRefusedAsSuperseded(node.readAtLeast(1, () -> 0));
     }
+  }
+
+  private void assertRefusedAsSuperseded(CompletableFuture<?> read) {
+    assertThat(hosts.failureOf(read))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageStartingWith("RESTORING: the group was recovered or restored without");
   }
 
   private void loseAndRemoveTwo() {
@@ -130,6 +145,8 @@ class SupersededReplicasTest {
     hosts.run(4_000);
     for (long id = 1; id <= 4; id++) {
       assertThat(status(id, CATALOG).foundingConflict()).isEmpty();
+      assertThat(hosts.on(id).catalog().condition()).isSameAs(ReplicaCondition.HEALTHY);
+      assertThat(hosts.await(hosts.on(id).catalog().readLocally(() -> 7))).isEqualTo(7);
       assertThat(hosts.disks.get(id).directoryState().supersededGroups()).isEmpty();
     }
     assertThat(hosts.await(hosts.on(2).list())).hasSize(1);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.remote.server;
 
-import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.remote.common.Failures;
 import dev.balsa.remote.proto.AdminGrpc;
 import dev.balsa.remote.proto.DataGrpc;
@@ -78,8 +78,6 @@ final class HealthService extends HealthGrpc.HealthImplBase {
   }
 
   private static boolean isLed(RaftNode<?> node) {
-    return node.state() == NodeState.RUNNING
-        && node.status().leader() != 0
-        && node.haltedEntry().isEmpty();
+    return node.condition().permits(Use.READY) && node.status().leader() != 0;
   }
 }

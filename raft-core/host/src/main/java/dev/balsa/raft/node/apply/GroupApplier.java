@@ -7,6 +7,8 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.SnapshotMetadata;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
@@ -89,7 +91,8 @@ public final class GroupApplier<R> {
 
   private final MachineLoader loader;
   private final SkipLedger ledger;
-  private final Supplier<Refusal> obstacle;
+  private final Supplier<Refusal> readObstacle;
+  private final Supplier<Refusal> localObstacle;
 
   /** Null until the group has a loop. */
   private Recovery<R> recovery;
@@ -111,7 +114,12 @@ public final class GroupApplier<R> {
     this.machine = machine;
     this.loader = new MachineLoader(context, health.id(), machine);
     this.ledger = new SkipLedger(context, health.id());
-    this.obstacle = health.suspension()::refusal;
+    this.readObstacle = () -> health.refusal(health.condition().refusing(Use.READ), 0);
+    // A read that has waited for a restore runs before the core learns that it has ended.
+    this.localObstacle =
+        () ->
+            health.refusal(
+                health.condition().with(Limit.RESTORING, false).refusing(Use.LOCAL_READ), 0);
   }
 
   /** The group's half on the loop; to be set once, before anything is applied. */
@@ -655,18 +663,20 @@ public final class GroupApplier<R> {
     hasParked = !parked.isEmpty();
   }
 
-  /** Runs the reads, or refuses them if the replica is suspended: its state may be too old. */
+  /** Runs the reads, or refuses them if the replica's condition has changed while they waited. */
   void serve(ReadBatch batch) {
-    if (health.suspension().isSuspended()) {
-      batch.serve(applied, obstacle);
+    // A batch holds reads of one kind.
+    Read<?> first = batch.reads().get(0);
+    Supplier<Refusal> obstacle = first.isLocal ? localObstacle : readObstacle;
+    Refusal refusal = obstacle.get();
+    if (refusal != null) {
+      batch.serve(applied, () -> refusal);
       return;
     }
     if (transaction != null && batch.needsState() && !commitForReads()) {
       batch.serve(applied, GroupApplier::notCommitted);
       return;
     }
-    // A batch holds reads of one kind.
-    Read<?> first = batch.reads().get(0);
     if (!first.isLocal) {
       (first.leaseIndex > 0 ? context.metrics.leaseReads : context.metrics.readIndexReads)
           .add(batch.reads().size());

@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.lease.ReadLease;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.OpenFutures;
@@ -95,11 +96,7 @@ public final class LeaseReader {
   }
 
   private boolean isUsable() {
-    return !isClosed
-        && !group.health().suspension().isSuspended()
-        && !applier.isFenced()
-        && !group.health().hasFailed()
-        && !context.directory.hasFinding(group.id());
+    return !isClosed && group.health().condition().permits(Use.LOCAL_READ);
   }
 
   /** Called by the loop when the group stops. Reads that were accepted before are still served. */

@@ -11,7 +11,6 @@ import dev.balsa.raft.node.sched.Task;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,8 +18,8 @@ import org.jspecify.annotations.NullMarked;
  * silence for an unchanged answer.
  *
  * <p>The test is a read barrier. It outlasts an election, and is refused if the replica has no
- * leader, was removed or cannot catch up. One is sent when the leader is lost, and after a minute
- * without any, for faults that the replica does not notice. The group may sleep in between.
+ * leader or cannot catch up. One is sent when the leader is lost, and after a minute without any,
+ * for faults that the replica does not notice. The group may sleep in between.
  *
  * <p><b>Threads.</b> The methods of {@link GroupPart} are the loop's, the others the apply tasks'.
  */
@@ -32,27 +31,19 @@ public final class WaiterGuard implements GroupPart {
   private final GroupHandle group;
   private final Waiters waiters;
   private final RequestInbox requests;
-  private final BooleanSupplier isRemoved;
 
   /** When the last barrier was passed or sent. */
   private long renewedNanos;
 
   private boolean isRenewalScheduled;
 
-  /** The loop's. */
-  private boolean wasRemoved;
-
   public WaiterGuard(
-      HostContext context,
-      GroupHandle group,
-      Waiters waiters,
-      RequestInbox requests,
-      BooleanSupplier isRemoved) {
+      HostContext context, GroupHandle group, Waiters waiters, RequestInbox requests) {
     this.context = context;
     this.group = group;
     this.waiters = waiters;
     this.requests = requests;
-    this.isRemoved = isRemoved;
+
     waiters.onParked(this::onRenewed);
   }
 
@@ -65,10 +56,6 @@ public final class WaiterGuard implements GroupPart {
 
   @Override
   public void afterIteration() {
-    if (wasRemoved != isRemoved.getAsBoolean()) {
-      wasRemoved = !wasRemoved;
-      ifAnyWait(this::verify);
-    }
     if (!waiters.isEmpty() && waiters.obstacle() != null) {
       ifAnyWait(waiters::maybeEndAll);
     }

@@ -3,6 +3,7 @@ package dev.balsa.raft.node.apply;
 
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.Delays;
@@ -243,15 +244,7 @@ public final class Waiters {
 
   /** Why the state may be older than what was served, or will not change. For any thread. */
   @Nullable Refusal obstacle() {
-    if (group.isOut()) {
-      return new Refusal(Refusal.Reason.STOPPED, 0);
-    }
-    Refusal suspended = group.health().suspension().refusal();
-    boolean isUnusable =
-        applier.isFenced()
-            || group.health().isRestoring()
-            || context.directory.hasFinding(group.id());
-    return suspended == null && isUnusable ? new Refusal(Refusal.Reason.RESTORING, 0) : suspended;
+    return group.refusalOf(Use.WAITING_READ);
   }
 
   void fail(List<Waiter<?>> waiters, Throwable cause) {

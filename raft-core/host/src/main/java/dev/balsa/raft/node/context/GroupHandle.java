@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.context;
 
+import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.sched.Mailbox;
 import dev.balsa.raft.node.sched.Task;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the parts of a group (requests, snapshots, log writes, apply) may ask of its event loop.
@@ -31,6 +36,16 @@ public interface GroupHandle {
   /** Whether its core must not be called: it has stopped or failed. For any thread. */
   default boolean isOut() {
     return isStopped() || health().hasFailed();
+  }
+
+  /** What the replica may do. For any thread. */
+  default ReplicaCondition condition() {
+    return health().condition().with(Limit.STOPPED, isStopped());
+  }
+
+  /** Why the {@link #condition} refuses this use; null if it does not. For any thread. */
+  default @Nullable Refusal refusalOf(Use use) {
+    return health().refusal(condition().refusing(use), 0);
   }
 
   /** Runs a task on the group's loop. For any thread. */

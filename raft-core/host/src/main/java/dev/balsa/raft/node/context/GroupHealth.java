@@ -3,8 +3,11 @@ package dev.balsa.raft.node.context;
 
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
+import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.sched.HostFuture;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Mailbox;
@@ -47,6 +50,8 @@ public final class GroupHealth {
   private volatile boolean isClosing;
   private volatile boolean isRetired;
   private volatile boolean isRestoring;
+  private volatile boolean isSuperseded;
+  private volatile @Nullable Runbook failureProblem;
   private volatile Runnable onFailure = () -> {};
 
   /** Fails when a halt is announced without the option strict; replaced when that halt ends. */
@@ -247,6 +252,7 @@ public final class GroupHealth {
                   + "), so its voters have lost writes or were restored from a backup");
       return;
     }
+    failureProblem = Runbook.STALE_DIRECTORY;
     fail(
         "the leader contradicts a committed entry",
         new IllegalStateException(
@@ -282,6 +288,11 @@ public final class GroupHealth {
     return failure.get();
   }
 
+  /** The problem that the group's failure names; null if it names none. */
+  public @Nullable Runbook failureProblem() {
+    return failureProblem;
+  }
+
   /** Done when the group has stopped. Completed by the apply worker. */
   public CompletableFuture<Void> terminated() {
     return terminated;
@@ -309,13 +320,49 @@ public final class GroupHealth {
     return isClosing() ? NodeState.STOPPED : NodeState.RUNNING;
   }
 
-  /** Whether the group waits for another member's state, as of its last status. */
-  public boolean isRestoring() {
-    return isRestoring;
+  /**
+   * The limits of the replica's log and state. {@link GroupHandle#condition} adds those that only
+   * concern requests that the loop has not accepted yet.
+   */
+  public ReplicaCondition condition() {
+    boolean isHalted = suspension.halt() != null;
+    return ReplicaCondition.HEALTHY
+        .with(Limit.FAILED, hasFailed())
+        .with(Limit.HALTED, isHalted)
+        .with(Limit.REOPENING, !isHalted && suspension.isSuspended())
+        .with(Limit.WITHDRAWN, context.directory.hasFinding(id))
+        .with(Limit.SUPERSEDED, isSuperseded)
+        .with(Limit.RESTORING, isRestoring)
+        .with(Limit.DISCARDED, stateFence.isRaised());
   }
 
-  public void setRestoring(boolean isRestoring) {
-    this.isRestoring = isRestoring;
+  /** Publishes the limits that only the core knows. Called by the loop. */
+  public void observe(GroupCore core) {
+    // A volatile write in each iteration would cost more than the comparison.
+    if (isRestoring != core.isRestoring()) {
+      isRestoring = !isRestoring;
+    }
+    if (isSuperseded == core.successor().isNone()) {
+      isSuperseded = !isSuperseded;
+    }
+  }
+
+  /** The answer to a request that this limit refuses; null for none. */
+  public @Nullable Refusal refusal(@Nullable Limit limit, long leader) {
+    if (limit == null) {
+      return null;
+    }
+    return switch (limit) {
+      case FAILED, STOPPED -> new Refusal(Refusal.Reason.STOPPED, 0);
+      case HALTED, REOPENING -> suspension.refusal();
+      case REMOVED -> new Refusal(Refusal.Reason.NOT_A_MEMBER, leader);
+      case SUPERSEDED ->
+          new Refusal(
+              Refusal.Reason.RESTORING,
+              leader,
+              "the group was recovered or restored without this replica; use another member");
+      case WITHDRAWN, RESTORING, DISCARDED -> new Refusal(Refusal.Reason.RESTORING, leader);
+    };
   }
 
   /** Counts the group among the host's healthy ones. */

@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +46,19 @@ public final class Repairs {
         () -> all().stream().filter(status -> status.phase() == Phase.BLOCKED).count());
   }
 
+  /**
+   * Reports on a lost or stale log.
+   *
+   * @param problem the runbook section to which the description is to refer; null for none
+   */
+  public void reportState(long group, Phase phase, String description, @Nullable Runbook problem) {
+    report(
+        problem == null
+            ? RepairStatus.of(group, Kind.STATE, phase, description)
+            : RepairStatus.of(group, Kind.STATE, phase, description + problem.reference())
+                .withProblem(problem.toString()));
+  }
+
   /** Replaces the open repair of this group and kind. Repeating a report has no effect. */
   public synchronized void report(RepairStatus status) {
     Key key = new Key(status.group(), status.kind());
@@ -60,7 +74,7 @@ public final class Repairs {
           "member {}: repair is blocked: {}{}",
           member,
           status,
-          status.description().contains("runbook") ? "" : Runbook.REPAIR_BLOCKED.reference());
+          status.problem().isEmpty() ? Runbook.REPAIR_BLOCKED.reference() : "");
     } else if (before == null) {
       LOG.warn("member {}: {}: {}", member, isOver ? "repaired" : "repairing", status);
     } else {

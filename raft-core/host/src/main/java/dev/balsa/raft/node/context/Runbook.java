@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * The problems of the diagnosis that a host's messages name. One host cannot know the best remedy,
  * so such a message gives the one that loses nothing first, and ends with {@link #reference}. The
- * diagnosis takes the name from there, so the two cannot disagree.
+ * finding carries the same value to the diagnosis, so the two cannot disagree.
  */
 @NullMarked
 public enum Runbook {

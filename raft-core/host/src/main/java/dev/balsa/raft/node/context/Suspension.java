@@ -79,11 +79,8 @@ public final class Suspension {
     return now == null || now.isIntact;
   }
 
-  /** The answer to a proposal or read; null while the replica applies. */
-  public @Nullable Refusal refusal() {
-    if (!isSuspended()) {
-      return null;
-    }
+  /** The answer to a proposal or read that has found the replica suspended. */
+  public Refusal refusal() {
     Halt halt = halt();
     return halt == null
         ? new Refusal(

@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -163,10 +164,7 @@ public final class ApplyLag implements GroupPart {
 
   /** Whether the replica applies by itself, and waits for no repair and no operator. */
   public boolean isApplying() {
-    return !core.isRestoring()
-        && core.firstCorruptIndex() == 0
-        && !group.health().suspension().isSuspended()
-        && !group.health().stateFence().isRaised();
+    return core.firstCorruptIndex() == 0 && group.health().condition().permits(Use.SUPPLY_STATE);
   }
 
   @Override

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.host;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Meters;
 import dev.balsa.raft.node.loop.GroupLoop;
@@ -36,13 +37,13 @@ final class HostGauges {
         running(
             groups,
             group ->
-                group.health().suspension().isSuspended()
-                    && !group.health().stateFence().isRaised()));
+                group.condition().has(Limit.REOPENING) && !group.condition().has(Limit.DISCARDED)));
     meters.groupsStopped.readFrom(() -> stopped(context, groups));
     meters.groupsRemoved.readFrom(running(groups, GroupLoop::isRemoved));
     meters.groupsAwaitingAdmission.readFrom(
         running(groups, group -> !group.isRemoved() && !group.membership().contains(self)));
-    meters.groupsRestoring.readFrom(running(groups, group -> group.health().isRestoring()));
+    meters.groupsRestoring.readFrom(
+        running(groups, group -> group.condition().has(Limit.RESTORING)));
     meters.groupsCorrupt.readFrom(
         () ->
             groups.all().stream().filter(group -> group.health().stateFence().isCorrupt()).count());
@@ -110,6 +111,6 @@ final class HostGauges {
   }
 
   private static boolean isHalted(GroupLoop<?> group) {
-    return group.health().suspension().halt() != null;
+    return group.condition().has(Limit.HALTED);
   }
 }

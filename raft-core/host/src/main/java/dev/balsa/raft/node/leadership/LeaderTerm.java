@@ -5,6 +5,7 @@ import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeListener;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
@@ -89,7 +90,7 @@ public final class LeaderTerm implements GroupPart {
   }
 
   private boolean canServe() {
-    return !group.isOut() && !group.health().suspension().isSuspended();
+    return group.condition().refusing(Use.PROPOSE) == null;
   }
 
   /** Called by the loop when the replica has stopped applying, or has caught up again. */

@@ -13,6 +13,8 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -161,7 +163,7 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private void onProposal(Proposal<R> proposal) {
     proposal.deadline = group.ticks() + requestTicks;
     expect(proposal.deadline);
-    Refusal obstacle = obstacle();
+    Refusal obstacle = group.refusalOf(Use.PROPOSE);
     if (obstacle != null) {
       endings.refuse(proposal, obstacle);
     } else {
@@ -172,16 +174,12 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   private void onRead(Read<?> read) {
     read.deadline = group.ticks() + requestTicks;
     expect(read.deadline);
-    Refusal obstacle = obstacle();
+    // A message or request of this iteration may have changed the core.
+    group.health().observe(core);
+    Refusal obstacle = group.refusalOf(read.isLocal ? Use.LOCAL_READ : Use.READ);
     if (obstacle != null) {
       endings.end(() -> read.refuse(obstacle));
-    } else if (read.isLocal && (core.isRestoring() || context.directory.hasFinding(group.id()))) {
-      Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
-      endings.end(() -> read.refuse(refusal));
-    } else if (read.isLocal
-        || (read.leaseIndex > 0
-            && !core.isRestoring()
-            && !context.directory.hasFinding(group.id()))) {
+    } else if (read.isLocal || (read.leaseIndex > 0 && group.condition().permits(Use.LOCAL_READ))) {
       var unused = core.prepareRead(); // a local read waits for no other member
       endings.end(() -> parts.applier().readLocally(read));
     } else {
@@ -191,7 +189,9 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   }
 
   private void onSnapshotAsk(SnapshotAsk ask) {
-    Refusal obstacle = obstacle();
+    // A removed member still has a log to compact.
+    Limit limit = group.condition().with(Limit.REMOVED, false).refusing(Use.READ);
+    Refusal obstacle = group.health().refusal(limit, 0);
     if (obstacle != null) {
       endings.end(() -> ask.refuse(obstacle));
     } else {
@@ -260,11 +260,6 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   @Override
   public boolean isReconfiguring() {
     return !checks.isIdle() || !changes.isIdle();
-  }
-
-  /** Why nothing that needs the state machine can be done here; null if it can. */
-  private Refusal obstacle() {
-    return group.isOut() ? stopped() : group.health().suspension().refusal();
   }
 
   private boolean isGone() {

@@ -226,7 +226,7 @@ public final class GroupFeatures<R> {
             placement,
             new FoundingLevel(context, peers, core, status.last(), applier.durable() != null),
             new ParkedReads(context, loop, core, applier),
-            new WaiterGuard(context, loop, waiters, requests, self::isRemoved),
+            new WaiterGuard(context, loop, waiters, requests),
             applier.idleCommits(),
             leases,
             leaderTerm);

@@ -12,12 +12,16 @@ import dev.balsa.raft.model.RoleType;
 import dev.balsa.raft.model.SoftState;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NodeState;
+import dev.balsa.raft.node.ReplicaCondition;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.HostSettings;
+import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.durable.CheckpointServer;
 import dev.balsa.raft.node.peers.GroupAccess;
 import dev.balsa.raft.node.peers.GroupSleep;
@@ -25,6 +29,7 @@ import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.peers.PeerGroup;
 import dev.balsa.raft.node.request.Proposal;
 import dev.balsa.raft.node.request.Read;
+import dev.balsa.raft.node.request.Refusals;
 import dev.balsa.raft.node.request.ReplaceAsk;
 import dev.balsa.raft.node.request.Request;
 import dev.balsa.raft.node.request.RequestInbox;
@@ -33,8 +38,11 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.sched.TaskQueue;
 import dev.balsa.raft.node.sched.TickWheel;
 import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * One group on its loop: runs its iterations, and calls its {@linkplain GroupPart parts} in them.
@@ -117,6 +125,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
     this.access = new GroupAccess(status::last, context.options.checkQuorum());
     this.gates = new GroupGates(context, gate.share());
+    health.observe(core);
     health.onFailure(() -> host.post(Task.of(this::onFailed)));
     health.stateFence().onDiscarded(() -> post(this::onFinding));
   }
@@ -187,6 +196,30 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
   public NodeState state() {
     NodeState state = health.state();
     return state == NodeState.RUNNING && features.self.isRemoved() ? NodeState.REMOVED : state;
+  }
+
+  @Override
+  public ReplicaCondition condition() {
+    return health.condition().with(Limit.STOPPED, isStopped).with(Limit.REMOVED, isRemoved());
+  }
+
+  @Override
+  public Refusal refusalOf(Use use) {
+    Limit limit = condition().refusing(use);
+    if (limit == null) {
+      return null;
+    }
+    Status last = status.last();
+    long otherLeader = last.leader() == last.self().id() ? 0 : last.leader();
+    return limit == Limit.REMOVED ? Refusals.removed(last) : health.refusal(limit, otherLeader);
+  }
+
+  /** The runbook's names for this replica's founding conflict and failure. For any thread. */
+  public List<String> problems() {
+    return Stream.of(host.peers().conflicts().problemOf(id()), health.failureProblem())
+        .filter(Objects::nonNull)
+        .map(Runbook::toString)
+        .toList();
   }
 
   /** Whether this member knows of its removal, also after a failure. For any thread. */
@@ -498,6 +531,7 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
       return;
     }
     // Before listeners and futures hear of this turn: they may ask for the status at once.
+    health.observe(core);
     boolean isStatusNew = status.maybePublish(now != null);
     if (isStatusNew && parts.areAllSubscribed()) {
       features.events.logChanges(status.last());

@@ -6,6 +6,8 @@ import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.context.GroupCore;
@@ -134,9 +136,9 @@ public final class GroupRecovery implements GroupPart {
   }
 
   private boolean hasState() {
-    return !core.isRestoring()
-        && !group.health().stateFence().isRaised()
-        && (isHalted() || !group.health().suspension().isSuspended());
+    group.health().observe(core);
+    // The operator may name a halted replica as the source.
+    return group.condition().with(Limit.HALTED, false).permits(Use.SUPPLY_STATE);
   }
 
   /** Makes this replica the source of a new founding. */

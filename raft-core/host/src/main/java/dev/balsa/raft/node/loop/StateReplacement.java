@@ -3,6 +3,7 @@ package dev.balsa.raft.node.loop;
 
 import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.ReplicaCondition.Use;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
@@ -166,10 +167,9 @@ public final class StateReplacement implements GroupPart {
    * keeps its state. One that is about to halt does not reach the index.
    */
   private boolean canSupply(long index) {
+    group.health().observe(core);
     return asks.isEmpty()
-        && !core.isRestoring()
-        && !group.health().suspension().isSuspended()
-        && !group.health().stateFence().isRaised()
+        && group.condition().permits(Use.SUPPLY_STATE)
         && core.status().appliedIndex() >= index
         && snapshots.supply().isAllowed();
   }

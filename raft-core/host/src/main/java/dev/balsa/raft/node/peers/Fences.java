@@ -57,10 +57,10 @@ final class Fences {
     store(group, founding, true);
     conflicts.report(
         group,
+        Runbook.SUPERSEDED_REPLICA,
         "this replica is superseded, so it serves nothing and keeps its files: "
             + why
-            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here"
-            + Runbook.SUPERSEDED_REPLICA.reference(),
+            + ". It resumes if the current group has this host as a member; otherwise shut the host down, or delete the replica. If this is the copy to keep, stop the other one and run 'wal reinstate' here",
         true);
   }
 

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,10 +40,9 @@ public final class FoundingConflicts {
   private static final String REPLACE =
       "Give the members of the other one their real directories. If those are gone, save their writes with 'wal export', then move the data directory away and start empty, or delete"
           + " that group and readmit it. Add replicas to an existing group with join(...), not"
-          + " with group(...) or bootstrap(...)"
-          + Runbook.TWO_FOUNDINGS.reference();
+          + " with group(...) or bootstrap(...)";
 
-  private record Conflict(String description, long seenAtNanos, boolean isFinal) {}
+  private record Conflict(Runbook problem, String description, long seenAtNanos, boolean isFinal) {}
 
   private final HostContext context;
   private final LongPredicate isBoundByAnyGroup;
@@ -96,11 +96,22 @@ public final class FoundingConflicts {
 
   /** The current conflict of this group, with its remedy; empty if there is none. */
   public String of(long group) {
+    Conflict conflict = current(group);
+    return conflict == null ? "" : conflict.description;
+  }
+
+  /** The kind of that conflict; null if there is none. */
+  public @Nullable Runbook problemOf(long group) {
+    Conflict conflict = current(group);
+    return conflict == null ? null : conflict.problem;
+  }
+
+  private @Nullable Conflict current(long group) {
     Conflict conflict = conflicts.isEmpty() ? null : conflicts.get(group);
     boolean isCurrent =
         conflict != null
             && (conflict.isFinal || context.clock.nanoTime() - conflict.seenAtNanos < lingerNanos);
-    return conflict != null && isCurrent ? conflict.description : "";
+    return isCurrent ? conflict : null;
   }
 
   /** The group has left the host. */
@@ -109,11 +120,12 @@ public final class FoundingConflicts {
   }
 
   /** Logs and shows a conflict. One that is not final ends unless it is reported again. */
-  void report(long group, String description, boolean isFinal) {
+  void report(long group, Runbook problem, String finding, boolean isFinal) {
+    String description = finding + problem.reference();
     if (isFinal || of(group).isEmpty()) {
       LOG.error("member {}: group {}: {}", context.identity.member(), group, description);
     }
-    Conflict seen = new Conflict(description, context.clock.nanoTime(), isFinal);
+    Conflict seen = new Conflict(problem, description, context.clock.nanoTime(), isFinal);
     conflicts.merge(group, seen, (known, now) -> known.isFinal ? known : now);
   }
 
@@ -130,7 +142,7 @@ public final class FoundingConflicts {
             + ". They refuse each other. "
             + COMPARE
             + REPLACE;
-    report(group.id(), description, false);
+    report(group.id(), Runbook.TWO_FOUNDINGS, description, false);
     if (!route.to().matches(context.identity.member())
         && !isBoundByAnyGroup.test(route.from().id())
         && isAccident(group, route.from().id())) {
@@ -168,7 +180,9 @@ public final class FoundingConflicts {
                 + " holds another founding, and this one ("
                 + group.membership().founding()
                 + ") has never had that member");
-    conflicts.put(group.id(), new Conflict(String.valueOf(reason.getMessage()), 0, true));
+    conflicts.put(
+        group.id(),
+        new Conflict(Runbook.TWO_FOUNDINGS, String.valueOf(reason.getMessage()), 0, true));
     // Or a restart would serve again whenever that peer is unreachable.
     context.directory.setSuperseded(group.id(), true);
     group.health().fail("it was founded twice", reason);

@@ -248,7 +248,7 @@ public final class Successors {
   }
 
   private void report(long group, String finding) {
-    peers.conflicts().report(group, finding + Runbook.SUPERSEDED_REPLICA.reference(), false);
+    peers.conflicts().report(group, Runbook.SUPERSEDED_REPLICA, finding, false);
   }
 
   /** What answers at the peer's address is in a cluster that was made out of this one offline. */

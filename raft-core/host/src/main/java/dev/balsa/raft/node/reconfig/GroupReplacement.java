@@ -393,9 +393,7 @@ public final class GroupReplacement implements GroupPart {
         report(Phase.REPAIRING, "its term, vote or log was lost; it catches up as a learner");
       }
     } else if (now >= blockedAt) {
-      report(
-          Phase.BLOCKED,
-          whatIsMissing(status, now - leaderHeardAt < context.options.electionTicks()));
+      reportBlocked(status, now - leaderHeardAt < context.options.electionTicks());
     } else if (isRepairing) {
       report(
           Phase.REPAIRING,
@@ -404,23 +402,31 @@ public final class GroupReplacement implements GroupPart {
     }
   }
 
-  private String whatIsMissing(Status status, boolean hasLeader) {
+  private void reportBlocked(Status status, boolean hasLeader) {
     if (storeFailure != null) {
-      return "it joins the group once the directory's state can be stored: "
-          + storeFailure.getMessage();
+      report(
+          Phase.BLOCKED,
+          "it joins the group once the directory's state can be stored: "
+              + storeFailure.getMessage());
+    } else if (isUnsure) {
+      report(
+          Phase.BLOCKED,
+          "this directory replaces a lost one, so it founds the group only when all of members "
+              + status.membership().voters()
+              + " report an empty log");
+    } else if (leader != 0 && hasLeader) {
+      report(
+          Phase.BLOCKED,
+          "leader "
+              + MemberId.text(leader)
+              + " has not replaced the lost incarnation; that needs feature level 1, a quorum of intact voters and no joint configuration");
+    } else {
+      context.repairs.reportState(
+          id,
+          Phase.BLOCKED,
+          "its term, vote or log was lost, and no leader has contacted it. Repair needs a quorum of voters with intact directories: start those that are down, and mount any missing volume. If too few are left, recover the group from a member that has its data. A member that was removed is not repaired",
+          Runbook.EMPTIED_HOSTS);
     }
-    if (isUnsure) {
-      return "this directory replaces a lost one, so it founds the group only when all of members "
-          + status.membership().voters()
-          + " report an empty log";
-    }
-    if (leader != 0 && hasLeader) {
-      return "leader "
-          + MemberId.text(leader)
-          + " has not replaced the lost incarnation; that needs feature level 1, a quorum of intact voters and no joint configuration";
-    }
-    return "its term, vote or log was lost, and no leader has contacted it. Repair needs a quorum of voters with intact directories: start those that are down, and mount any missing volume. If too few are left, recover the group from a member that has its data. A member that was removed is not repaired"
-        + Runbook.EMPTIED_HOSTS.reference();
   }
 
   private void report(Phase phase, String description) {

@@ -45,7 +45,7 @@ public final class WaitReport implements GroupPart {
   @Override
   public void onStatus(Status status) {
     boolean isRestoring = core.isRestoring();
-    group.health().setRestoring(isRestoring);
+
     if ((status.leader() != 0 && !isRestoring) || group.isRemoved()) {
       reportAt = NEVER;
     } else if (reportAt == NEVER) {

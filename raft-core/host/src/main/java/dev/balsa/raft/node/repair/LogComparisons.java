@@ -104,10 +104,11 @@ public final class LogComparisons {
             comparison.own, comparison.poll.answers.values(), peers.addresses().keySet());
     Withdrawals.Contradiction contradiction = withdrawals.contradiction(id);
     // Compaction would hide the contradiction, and the only copy of those writes would be replaced.
-    String objection =
+    ResumeRules.Objection objection =
         contradiction != null && !rules.isSuperseded()
-            ? "it may hold their only copy; restart the voters on their latest directories, or else recover the group from the replica to keep"
-                + contradiction.problem().reference()
+            ? new ResumeRules.Objection(
+                "it may hold their only copy; restart the voters on their latest directories, or else recover the group from the replica to keep",
+                contradiction.problem())
             : rules.objection();
     if (objection == null && isDue(rules, comparison) && resume(group, rules.permit())) {
       if (!rules.hasLeader()) {
@@ -128,13 +129,14 @@ public final class LogComparisons {
     if (!context.directory.hasFinding() && comparison.rounds++ % BLOCKED_AFTER == 0) {
       String finding =
           contradiction == null ? context.directory.state().finding() : contradiction.description();
-      boolean isBlocked = objection != null && (contradiction != null || comparison.rounds > 1);
-      report(
-          id,
-          isBlocked ? RepairStatus.Phase.BLOCKED : RepairStatus.Phase.REPAIRING,
-          finding
-              + "; this replica keeps its files and serves nothing: "
-              + (isBlocked ? objection : "it compares its log with its peers'"));
+      String prefix = finding + "; this replica keeps its files and serves nothing: ";
+      if (objection != null && (contradiction != null || comparison.rounds > 1)) {
+        context.repairs.reportState(
+            id, RepairStatus.Phase.BLOCKED, prefix + objection.text(), objection.problem());
+      } else {
+        context.repairs.reportState(
+            id, RepairStatus.Phase.REPAIRING, prefix + "it compares its log with its peers'", null);
+      }
     }
   }
 
@@ -177,10 +179,6 @@ public final class LogComparisons {
     }
     group.post(group::touch);
     return true;
-  }
-
-  private void report(long group, RepairStatus.Phase phase, String description) {
-    context.repairs.report(RepairStatus.of(group, RepairStatus.Kind.STATE, phase, description));
   }
 
   /** For the transport's threads. Does not wait. */

@@ -90,7 +90,8 @@ public final class LogProof {
     } else if (!isListing) {
       isListing = true;
       bePatient();
-      report(RepairStatus.Phase.REPAIRING, "it asks its peers whether they still need its log");
+      report(
+          RepairStatus.Phase.REPAIRING, "it asks its peers whether they still need its log", null);
       log.changes().between(this::list);
     }
   }
@@ -194,8 +195,8 @@ public final class LogProof {
               + first.group
               + " is shown to have gone on without them, but "
               + first.objection
-              + ". Keep this directory, and start the others on their latest ones. If those are gone, recover the group from the furthest log, which 'wal compare' shows"
-              + first.problem.reference());
+              + ". Keep this directory, and start the others on their latest ones. If those are gone, recover the group from the furthest log, which 'wal compare' shows",
+          first.problem);
     }
   }
 
@@ -284,9 +285,8 @@ public final class LogProof {
     }
   }
 
-  private void report(RepairStatus.Phase phase, String what) {
+  private void report(RepairStatus.Phase phase, String what, @Nullable Runbook problem) {
     String description = context.directory.finding() + "; " + what;
-    context.repairs.report(
-        RepairStatus.of(RepairStatus.ALL_GROUPS, RepairStatus.Kind.STATE, phase, description));
+    context.repairs.reportState(RepairStatus.ALL_GROUPS, phase, description, problem);
   }
 }

@@ -110,12 +110,24 @@ final class ResumeRules {
     return Quorum.of(members).isMetBy(counts);
   }
 
-  /** Why the replica must stay withdrawn, with the remedy; null if it may resume. */
-  @Nullable String objection() {
-    if (!latest.members().contains(own.host().id())) {
-      return "no configuration that it has found names this member; start the group's members, or delete this replica if it was removed";
+  /**
+   * Why a replica must stay withdrawn, with the remedy.
+   *
+   * @param problem null if the runbook has no section of its own for it
+   */
+  record Objection(String text, @Nullable Runbook problem) {
+    Objection(String text) {
+      this(text, null);
     }
-    String missing = leader == null ? missingAnswer() : null;
+  }
+
+  /** Null if the replica may resume. */
+  @Nullable Objection objection() {
+    if (!latest.members().contains(own.host().id())) {
+      return new Objection(
+          "no configuration that it has found names this member; start the group's members, or delete this replica if it was removed");
+    }
+    Objection missing = leader == null ? missingAnswer() : null;
     if (missing != null || isSuperseded()) {
       return missing;
     }
@@ -125,37 +137,40 @@ final class ResumeRules {
       if (leader == null
           && pair.peer.hasLeft()
           && latest.members().isVoter(pair.peer.host().id())) {
-        return name(pair.peer)
-            + " has left the group; if the whole group was deleted, call forceDeleteGroup here, and otherwise start its present members or recover it";
+        return new Objection(
+            name(pair.peer)
+                + " has left the group; if the whole group was deleted, call forceDeleteGroup here, and otherwise start its present members or recover it");
       }
       if ((leader == null || pair.peer.equals(leader)) && conflicts(pair, furthest)) {
-        return "the log of "
-            + name(pair.peer)
-            + " has another history; give the members their latest directories, or recover the group from the right replica"
-            + Runbook.STALE_DIRECTORY.reference();
+        return new Objection(
+            "the log of "
+                + name(pair.peer)
+                + " has another history; give the members their latest directories, or recover the group from the right replica",
+            Runbook.STALE_DIRECTORY);
       }
     }
     for (LogSummary each : leader == null ? all.values() : List.of(own)) {
       // Resuming would drop a write that is known to be committed, and reuse its index.
       if (each.needed() > furthest.last().id().index()) {
-        return "the %s of %s has the committed entry %s, but the voters' logs end at %s; give the voters their latest directories, or else %s"
-            .formatted(
-                each.needed() > each.commit() ? "database" : "log",
-                name(each),
-                each.needed(),
-                furthest.last().id().index(),
-                each.needed() > each.commit()
-                    ? "recover the group from that database, or restore an older database"
-                    : "recover the group");
+        return new Objection(
+            "the %s of %s has the committed entry %s, but the voters' logs end at %s; give the voters their latest directories, or else %s"
+                .formatted(
+                    each.needed() > each.commit() ? "database" : "log",
+                    name(each),
+                    each.needed(),
+                    furthest.last().id().index(),
+                    each.needed() > each.commit()
+                        ? "recover the group from that database, or restore an older database"
+                        : "recover the group"));
       }
     }
     return null;
   }
 
-  private @Nullable String missingAnswer() {
+  private @Nullable Objection missingAnswer() {
     Membership members = latest.members();
     if (hasIntactQuorum(latest, false)) {
-      return "the intact voters have not elected a leader yet";
+      return new Objection("the intact voters have not elected a leader yet");
     }
     // Otherwise the voters may be others than this configuration says, and none of it would know.
     Set<Long> awaited = new TreeSet<>(isSettled(latest) && !isSoleVoter() ? Set.of() : hosts);
@@ -170,10 +185,11 @@ final class ResumeRules {
     }
     return awaited.isEmpty()
         ? null
-        : "it needs the logs of members "
-            + awaited.stream().map(MemberId::text).toList()
-            + "; start them on their own directories, or recover the group if those are lost"
-            + Runbook.NO_QUORUM.reference();
+        : new Objection(
+            "it needs the logs of members "
+                + awaited.stream().map(MemberId::text).toList()
+                + "; start them on their own directories, or recover the group if those are lost",
+            Runbook.NO_QUORUM);
   }
 
   /** The log that covers all that this replica may have acknowledged. */

@@ -7,6 +7,7 @@ import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RepairStatus;
+import dev.balsa.raft.node.ReplicaCondition.Limit;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -39,7 +40,8 @@ public final class GuardedReplica implements Replica {
 
   @Override
   public boolean isStateIncomplete() {
-    return isBehind || isCondemned;
+    // The store is read directly, and a superseded one may hold writes that the cluster lacks.
+    return isBehind || isCondemned || node.condition().has(Limit.SUPERSEDED);
   }
 
   @Override
