@@ -66,8 +66,13 @@ final class H2Dump {
 
   /** With gzip's checksum, a corrupt dump is refused. */
   static void write(Sql sql, Path file) throws IOException, SQLException {
+    write(sql, file, "SCRIPT");
+  }
+
+  private static void write(Sql sql, Path file, String script) throws IOException, SQLException {
     try (PreparedStatement statement =
-        sql.connection().prepareStatement("SCRIPT NOPASSWORDS NOSETTINGS TO ? COMPRESSION GZIP")) {
+        sql.connection()
+            .prepareStatement(script + " NOPASSWORDS NOSETTINGS TO ? COMPRESSION GZIP")) {
       statement.setString(1, file.toAbsolutePath().toString());
       statement.execute();
     } catch (SQLException e) {
@@ -110,6 +115,16 @@ final class H2Dump {
       return load(scratch, rewrite);
     } catch (CorruptDataException e) {
       throw badWrite(e);
+    } finally {
+      Files.deleteIfExists(scratch);
+    }
+  }
+
+  /** A new database with the schema of {@code sql}, and no rows. */
+  static Sql emptyCopy(Sql sql, Path scratch) throws IOException, SQLException {
+    try {
+      write(sql, scratch, "SCRIPT NODATA");
+      return load(scratch, UnaryOperator.identity());
     } finally {
       Files.deleteIfExists(scratch);
     }

@@ -76,6 +76,29 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
     }
   }
 
+  /** A new member would run the step first, and then could not replay the refused migration. */
+  void requireNoRefusal(int done, boolean hasRefusedMigration) throws SQLException {
+    if (hasRefusedMigration) {
+      throw new SQLException(
+          "schema step %s was appended after the group refused a migration, which stays in its log; move \"%s\" into a migration"
+              .formatted(done + 1, steps.get(done)));
+    }
+  }
+
+  /** The tokens of all statements, without comments and white space. Must never change. */
+  static String canonical(SqlDatabase database, List<String> texts) {
+    StringBuilder tokens = new StringBuilder();
+    for (String text : texts) {
+      for (SqlText statement : database.parse(text).statements()) {
+        for (int i = 0; i < statement.size(); i++) {
+          tokens.append(statement.slice(i, i + 1)).append(' ');
+        }
+        tokens.append(';');
+      }
+    }
+    return tokens.toString();
+  }
+
   /** Runs the steps after the first {@code done}. */
   void runFrom(int done, Sql sql) throws SQLException {
     sql.execute("CREATE TABLE IF NOT EXISTS balsa_state (applied_index BIGINT, owner VARCHAR)");

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -22,6 +24,10 @@ final class SqlMigration implements AutoCloseable {
   private static final List<String> SQLITE_COLUMN_ERRORS =
       List.of("(Cannot add a ", " constraint failed)", "(type mismatch on DEFAULT)");
 
+  /** From feature level 5. The second is all that SQLite says if its check of a row throws. */
+  private static final List<String> SQLITE_NEW_COLUMN_ERRORS =
+      List.of("(cannot add a STORED column)", "(SQL logic error)");
+
   private static final int H2_COLUMN_CONTAINS_NULL = 90081;
 
   private final Sql sql;
@@ -29,9 +35,33 @@ final class SqlMigration implements AutoCloseable {
   private final SqlClock clock;
   private final boolean isStrict;
 
-  private @Nullable SqliteMigration sqlite;
+  /** Whether rows refuse it in the further ways of feature level 5. */
+  private final boolean hasLevelFive;
 
-  SqlMigration(SqlDatabase database, Sql sql, SqlClock clock, boolean isStrict) {
+  /** Whether writes are only prepared. */
+  private final boolean isTrial;
+
+  private @Nullable SqliteMigration sqlite;
+  private boolean hasFilledRows;
+
+  SqlMigration(SqlDatabase database, Sql sql, SqlClock clock, GroupSettings settings) {
+    this(database, sql, clock, settings.isStrict(), settings.featureLevel() >= 5, false);
+  }
+
+  /** For a {@link MigrationTrial}. */
+  static SqlMigration trial(SqlDatabase database, Sql copy) {
+    return new SqlMigration(database, copy, new SqlClock(1, true, true), false, false, true);
+  }
+
+  private SqlMigration(
+      SqlDatabase database,
+      Sql sql,
+      SqlClock clock,
+      boolean isStrict,
+      boolean hasLevelFive,
+      boolean isTrial) {
+    this.hasLevelFive = hasLevelFive;
+    this.isTrial = isTrial;
     this.database = database;
     this.sql = sql;
     this.clock = clock;
@@ -45,6 +75,7 @@ final class SqlMigration implements AutoCloseable {
     } else {
       sqlite = new SqliteMigration(sql, clock);
     }
+    List<String> oldColumns = generatedColumns();
     for (Migration migration : migrations) {
       List<SqlText> statements =
           migration.statements().stream()
@@ -61,6 +92,21 @@ final class SqlMigration implements AutoCloseable {
     if (sqlite != null) {
       sqlite.checkForeignKeys();
     }
+    // SQLite computes a virtual column only when it is read, and each such read would fail.
+    for (String query : generatedColumns()) {
+      if (!oldColumns.contains(query)) {
+        run(migrations.get(migrations.size() - 1).version(), database.parse(query));
+      }
+    }
+  }
+
+  private List<String> generatedColumns() throws SQLException {
+    return sqlite != null && hasLevelFive ? sqlite.generatedColumns() : List.of();
+  }
+
+  /** Whether a CREATE TABLE has put rows into its table, or has tried to. */
+  boolean hasFilledRows() {
+    return hasFilledRows;
   }
 
   private void run(int version, SqlText statement) throws SQLException {
@@ -69,6 +115,8 @@ final class SqlMigration implements AutoCloseable {
         "in the migration to version %s, at \"%s\""
             .formatted(version, text.substring(0, Math.min(text.length(), MAX_SHOWN_LENGTH)));
     Schema schema = Schema.storedIn(database, sql);
+    boolean onlyPrepares = isTrial && StepRules.isData(statement) && !statement.has(0, "TRUNCATE");
+    hasFilledRows |= StepRules.fillsRows(statement) && !StepRules.isData(statement);
     try {
       for (Map.Entry<String, String> view : schema.localViews().entrySet()) {
         if (statement.mentions(view.getKey()) && !statement.has(0, "DROP")) {
@@ -76,9 +124,9 @@ final class SqlMigration implements AutoCloseable {
         }
       }
       if (sqlite == null) {
-        runOnH2(statement);
+        runOnH2(statement, onlyPrepares);
       } else {
-        sqlite.run(statement);
+        sqlite.run(statement, onlyPrepares);
       }
     } catch (SQLException e) {
       Violation violation = database.faultIn(e) == null ? violationIn(e, statement, schema) : null;
@@ -89,12 +137,20 @@ final class SqlMigration implements AutoCloseable {
     }
   }
 
-  private void runOnH2(SqlText statement) throws SQLException {
+  private void runOnH2(SqlText statement, boolean onlyPrepares) throws SQLException {
     if (H2Functions.needsOtherLocale(statement)) {
       throw new SQLException(
           "H2's UPPER and LOWER follow the locale; start with -Duser.language=en");
     }
     String text = statement.toString();
+    if (onlyPrepares) {
+      try (PreparedStatement write = sql.connection().prepareStatement(text)) {
+        if (write.getParameterMetaData().getParameterCount() > 0) {
+          throw new SQLException("a migration has no parameters; write the value into it");
+        }
+      }
+      return;
+    }
     execute(sql, isStrict ? H2Functions.withReplicatedClock(text) : text);
     Schema.recordMigrated(List.of(statement), sql); // the next one is checked against it
   }
@@ -115,12 +171,20 @@ final class SqlMigration implements AutoCloseable {
     boolean isOfColumn =
         database.isH2()
             ? failure.getErrorCode() == H2_COLUMN_CONTAINS_NULL
-            : SQLITE_COLUMN_ERRORS.stream().anyMatch(message::contains);
+            : SQLITE_COLUMN_ERRORS.stream().anyMatch(message::contains)
+                || (hasLevelFive
+                    && statement.has(statement.objectAt(2) + 1, "ADD")
+                    && SQLITE_NEW_COLUMN_ERRORS.stream().anyMatch(message::contains));
     if (statement.has(0, "ALTER") && isOfColumn) {
       return Violation.of(Violation.Kind.CONSTRAINT, "column", "the existing rows do not fit it");
     }
     Violation violation = database.violation(sql, failure, statement, schema);
-    return violation == null && StepRules.fillsRows(statement)
+    // SQLite's further errors are not listed, and in DDL they can depend on its version.
+    boolean readsRows =
+        StepRules.fillsRows(statement)
+            || statement.has(0, "SELECT")
+            || (hasLevelFive && database.isH2());
+    return violation == null && readsRows
         ? database.invalidData(sql, failure, statement)
         : violation;
   }

@@ -30,7 +30,8 @@ final class SqliteMigration implements AutoCloseable {
     dates.clock = clock;
   }
 
-  void run(SqlText statement) throws SQLException {
+  /** Checks the statement, and runs it unless {@code onlyPrepares}. */
+  void run(SqlText statement, boolean onlyPrepares) throws SQLException {
     Map<Integer, String> tables = new HashMap<>();
     sql.query(
             "SELECT rootpage, tbl_name FROM sqlite_master WHERE rootpage > 0",
@@ -44,6 +45,9 @@ final class SqliteMigration implements AutoCloseable {
     }
     if (program.usesChanges) { // the EXPLAIN above has reset it
       throw new Violation.Found(Violation.refused("changes() is always 0 here; use count(*)"));
+    }
+    if (onlyPrepares) {
+      return;
     }
     dates.pure = isData ? program.onlyPureFunctions : program.pureFunctions;
     dates.failure = null;
@@ -79,6 +83,16 @@ final class SqliteMigration implements AutoCloseable {
                 table.getKey() + " has the largest rowid; give the id in the INSERT"));
       }
     }
+  }
+
+  /** A query for each virtual generated column, which computes it for all rows. */
+  List<String> generatedColumns() throws SQLException {
+    return sql.query(
+        "SELECT t.name, c.name FROM sqlite_master t, pragma_table_xinfo(t.name) c"
+            + " WHERE t.type = 'table' AND t.rootpage > 0 AND c.hidden = 2 ORDER BY 1, 2",
+        row ->
+            "SELECT count(%s) FROM %s"
+                .formatted(SqlText.quote(row.getString(2)), SqlText.quote(row.getString(1))));
   }
 
   void checkForeignKeys() throws SQLException {

@@ -20,9 +20,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Streams the rows that one read transaction sees, in an order that does not depend on the pages.
+ *
+ * @param omitsVirtualColumns whether it leaves out the generated columns that are not stored. One
+ *     can fail for a row, which hides the rest of its table
  */
 @NullMarked
-record SqliteState(SqlDatabase database, Sql reader) implements Snapshot {
+record SqliteState(SqlDatabase database, Sql reader, boolean omitsVirtualColumns)
+    implements Snapshot {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, 1 << 16));
@@ -71,13 +75,26 @@ record SqliteState(SqlDatabase database, Sql reader) implements Snapshot {
                     + SqlText.quote(row.getString(2))
                     + (row.getBoolean(3) ? " DESC" : ""),
             table);
+    String columns = columns(table);
     if (!key.isEmpty()) {
-      return "SELECT *" + from + " ORDER BY " + String.join(", ", key);
+      return "SELECT " + columns + from + " ORDER BY " + String.join(", ", key);
     }
     String rowid = rowidName(reader, table);
     return rowid == null
-        ? "SELECT *" + from + " NOT INDEXED"
-        : "SELECT " + rowid + ", *" + from + " ORDER BY 1";
+        ? "SELECT " + columns + from + " NOT INDEXED"
+        : "SELECT " + rowid + ", " + columns + from + " ORDER BY 1";
+  }
+
+  private String columns(String table) throws SQLException {
+    if (!omitsVirtualColumns) {
+      return "*";
+    }
+    return String.join(
+        ", ",
+        reader.query(
+            "SELECT name FROM pragma_table_xinfo(?) WHERE hidden IN (0, 3) ORDER BY cid",
+            row -> SqlText.quote(row.getString(1)),
+            table));
   }
 
   /** Null if columns hide all three names of the rowid. */

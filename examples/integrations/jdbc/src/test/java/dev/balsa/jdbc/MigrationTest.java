@@ -4,13 +4,22 @@ package dev.balsa.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.balsa.contract.ManualCluster;
 import dev.balsa.contract.Visit;
+import dev.balsa.raft.node.CapturedLog;
+import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.GroupSettings;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.service.Versioned;
 import dev.balsa.raft.simulator.kit.TestMachine;
+import dev.balsa.raft.spi.MigrationControl;
+import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -18,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -103,6 +113,13 @@ class MigrationTest {
         "sqlite|ALTER TABLE users ADD COLUMN age INTEGER NOT NULL",
         "sqlite|ALTER TABLE users ADD COLUMN age INTEGER DEFAULT 0 CHECK (age > 0)",
         "sqlite|ALTER TABLE users ADD COLUMN seen TEXT DEFAULT CURRENT_TIMESTAMP",
+        "sqlite|ALTER TABLE users ADD COLUMN kind TEXT AS (json_extract(email, '$.kind'))",
+        "sqlite|ALTER TABLE users ADD COLUMN kind TEXT AS (email ->> 'kind') NOT NULL",
+        "sqlite|ALTER TABLE users ADD COLUMN kind TEXT CHECK (kind IS email ->> 'kind')",
+        "sqlite|ALTER TABLE users ADD COLUMN big BLOB AS (zeroblob(id << 40))",
+        "sqlite|ALTER TABLE users ADD COLUMN twice INTEGER AS (2 * id) STORED",
+        "h2|ALTER TABLE users ADD COLUMN found BOOLEAN AS (REGEXP_LIKE('a', CONCAT(email, '(')))",
+        "h2|ALTER TABLE users ADD COLUMN born DATE AS (PARSEDATETIME(email, 'yyyy'))",
         "sqlite|UPDATE OR ROLLBACK users SET id = 1",
         "sqlite|UPDATE users SET email = json(email)",
         "sqlite|INSERT INTO more (rowid) VALUES (9223372036854775807); INSERT INTO more VALUES (1)",
@@ -233,12 +250,186 @@ class MigrationTest {
         .hasMessageContaining("duplicate key");
   }
 
+  @Test
+  void aFailureThatTheTrialCannotSeeHalts() {
+    startWithRows("sqlite");
+    String command = "INSERT INTO words (words) VALUES ('no such command')";
+    test.restart(code(Migration.sql(2, "CREATE VIRTUAL TABLE words USING fts5(body)", command)));
+    assertThatThrownBy(() -> test.raiseVersion(2)).hasMessageContainingAll("halt", command);
+    assertThat(migrations().hasSqlFailedAt(test.node().haltedEntry().orElseThrow().index()))
+        .isTrue();
+  }
+
+  private MigrationControl migrations() {
+    return test.node().machineControl().orElseThrow().migrationControl().orElseThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "sqlite|UPDATE users SET nmae = 1|no such column: nmae",
+        "sqlite|DROP TABLE missing|no such table: missing",
+        "sqlite|CREATE TABEL more (id INTEGER)|syntax error",
+        "sqlite|ALTER TABLE users ADD COLUMN email TEXT|duplicate column",
+        "sqlite|ALTER TABLE users ADD COLUMN login TEXT UNIQUE|UNIQUE",
+        "sqlite|CREATE TABLE mails (address TEXT REFERENCES users (email))|foreign key mismatch",
+        "h2|UPDATE users SET nmae = 1|NMAE",
+        "h2|DROP TABLE missing|MISSING",
+        "h2|DELETE FROM users WHERE id = ?|no parameters",
+        "h2|TRUNCATE TABLE teams|TEAMS",
+        "h2|CREATE SEQUENCE ids|not transactional"
+      })
+  void aWrongStatementRefusesTheRaiseBeforeItIsLogged(String kind, String statement, String error) {
+    startWithRows(kind);
+    test.restart(code(Migration.sql(2, ADD_COLUMN, statement)));
+    test.apply("INSERT INTO teams VALUES (2)");
+    long last = test.node().status().last().index();
+    assertRefused(2, "trial", error);
+    assertThat(test.node().status().last().index()).isEqualTo(last);
+    assertThat(test.apply("INSERT INTO users VALUES (4, 'b', 2)")).isEqualTo(1);
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"sqlite", "h2"})
-  void anyOtherFailureHalts(String kind) {
+  void aRaiseBelowTheWrongStatementSucceeds(String kind) {
     startWithRows(kind);
-    test.restart(code(Migration.sql(2, ADD_COLUMN, "DELETE FROM users", "DROP TABLE missing")));
-    assertThatThrownBy(() -> test.raiseVersion(2)).hasMessageContaining("DROP TABLE missing");
+    test.restart(
+        code(
+            Migration.sql(2, ADD_COLUMN),
+            Migration.sql(3, "UPDATE users SET name = 'x'"),
+            Migration.sql(5, "UPDATE users SET nmae = 'y'"),
+            Migration.sql(6, "DROP TABLE users")));
+    assertRefused(6, "version 5", "SET nmae");
+    test.raiseVersion(2);
+    test.raiseVersion(4);
+    assertThatThrownBy(() -> test.raiseVersion(5)).hasMessageContainingAll("trial", "SET nmae");
+    assertThat(rows("SELECT name FROM users")).containsExactly("x", "x", "x");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "h2"})
+  void theTrialAcceptsWhatFailsOnlyWithoutRows(String kind) {
+    startWithRows(kind);
+    test.restart(
+        code(
+            Migration.sql(
+                2,
+                "INSERT INTO users VALUES (4, 'b', 1)",
+                "CREATE TABLE shares AS SELECT 8 / COUNT(*) AS part FROM users",
+                "UPDATE shares SET part = part + 1")));
+    test.raiseVersion(2);
+    assertThat(rows("SELECT part FROM shares")).containsExactly("3");
+  }
+
+  @Test
+  void theTrialHasEveryKindOfObjectOfTheRealSchema() {
+    Migration objects =
+        Migration.sql(
+            2,
+            "CREATE TABLE counted (id INTEGER PRIMARY KEY AUTOINCREMENT); DROP TABLE counted",
+            "CREATE VIRTUAL TABLE words USING fts5(body)",
+            "CREATE VIEW mails AS SELECT email FROM users",
+            "CREATE TRIGGER added INSTEAD OF INSERT ON mails BEGIN INSERT INTO words VALUES (new.email); END",
+            UNIQUE);
+    test = TestMachine.start(Codec.STRING, code(objects));
+    String uses =
+        "DELETE FROM sqlite_sequence; INSERT INTO mails VALUES ('a'); DROP INDEX one_email";
+    test.restart(code(objects, Migration.sql(3, uses, "DROP INDEX one_email")));
+    assertThatThrownBy(() -> test.raiseVersion(3))
+        .hasMessageContainingAll("trial", "no such index");
+    test.restart(code(objects, Migration.sql(3, uses)));
+    test.raiseVersion(3);
+    assertThat(rows("SELECT body FROM words")).containsExactly("a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "h2"})
+  void aSoleFounderWithAWrongStatementDoesNotStart(String kind) {
+    database = kind.equals("h2") ? SqlDatabase.h2() : SqlDatabase.sqlite();
+    Migration typo = Migration.sql(2, "UPDATE users SET nmae = 1");
+    assertThatThrownBy(() -> TestMachine.start(Codec.STRING, code(typo)))
+        .hasMessageContainingAll("cannot found group", "SET nmae");
+  }
+
+  @Test
+  void severalFoundersWithAWrongStatementLogNothingAndServeOnceItIsCorrected(@TempDir Path root)
+      throws Exception {
+    try (ManualCluster<Long> cluster =
+        new ManualCluster<>(root, code(Migration.sql(2, "UPDATE users SET nmae = 1")))) {
+      var early = TypedClient.of(Codec.STRING, cluster.node(1)).propose("DELETE FROM users");
+      cluster.runUntil(early::isDone);
+      assertThat(early).isCompletedExceptionally();
+      assertThat(cluster.node(1).state()).isEqualTo(NodeState.RUNNING);
+      for (long id = 1; id <= 3; id++) {
+        cluster.stop(id);
+        cluster.start(id, code(Migration.sql(2, ADD_COLUMN)).get());
+      }
+      cluster.runUntil(() -> cluster.node(1).applicationVersion() == 2);
+    }
+  }
+
+  @Test
+  void belowLevelFiveAGeneratedColumnIsNotComputed() throws SQLException {
+    try (Sql sql = new Sql(DriverManager.getConnection("jdbc:sqlite::memory:"))) {
+      new Schema(database, STEPS).runFrom(0, sql);
+      sql.execute("INSERT INTO users VALUES (1, 'no JSON', NULL)");
+      GroupSettings levelFour = new GroupSettings(true, true, List.of(), 4);
+      try (SqlMigration migration = new SqlMigration(database, sql, SqlClock.LOCAL, levelFour)) {
+        migration.run(List.of(Migration.sql(2, "ALTER TABLE users ADD kind AS (email ->> 'a')")));
+      }
+      assertThatThrownBy(() -> sql.strings("SELECT kind FROM users"))
+          .hasMessageContaining("malformed JSON");
+    }
+  }
+
+  @Test
+  void aLaterStatementMayRepairTheRowsOfAGeneratedColumn() {
+    startWithRows("sqlite");
+    test.restart(
+        code(
+            Migration.sql(
+                2,
+                "ALTER TABLE users ADD COLUMN kind TEXT AS (json_extract(email, '$.kind'))",
+                "UPDATE users SET email = json_object('kind', id)")));
+    test.raiseVersion(2);
+    assertThat(rows("SELECT kind FROM users ORDER BY id")).containsExactly("1", "2", "3");
+  }
+
+  @Test
+  void aStepCannotBeAppendedAfterARefusedMigration() {
+    startWithRows("sqlite");
+    test.restart(code(Migration.sql(2, UNIQUE)));
+    assertRefused(2, "duplicate key");
+
+    List<String> more = List.of(STEPS.get(0), STEPS.get(1), "CREATE TABLE more (id INTEGER)");
+    for (int start = 0; start < 2; start++) {
+      assertThatThrownBy(() -> test.restart(() -> new Scripted(database, more)))
+          .hasMessageContaining("step 3 was appended after the group refused a migration");
+    }
+    test.restart(code());
+    assertThat(rows("SELECT id FROM users")).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"sqlite", "h2"})
+  void anEditOfAnAppliedMigrationIsReportedAtTheStart(String kind) {
+    database = kind.equals("h2") ? SqlDatabase.h2() : SqlDatabase.sqlite();
+    Migration second = Migration.sql(2, ADD_COLUMN, "UPDATE users SET name = 'a b'");
+    Migration third = Migration.sql(3, UNIQUE);
+    test = TestMachine.start(Codec.STRING, code(second, third));
+    try (CapturedLog log = new CapturedLog()) {
+      String formatted = ADD_COLUMN + "; -- for greetings\r\nUPDATE users\n  SET name='a b';";
+      test.restart(code(Migration.sql(2, formatted), third));
+      assertThat(log.text()).doesNotContain("edited");
+
+      test.restart(code(Migration.sql(2, ADD_COLUMN, "UPDATE users SET name = 'ab'"), third));
+      assertThat(log.text()).contains("version 2 was edited").doesNotContain("version 3 was");
+    }
+    try (CapturedLog log = new CapturedLog()) {
+      test.restart(code(third));
+      assertThat(log.text()).contains("version 2 was edited or removed");
+    }
   }
 
   @Test

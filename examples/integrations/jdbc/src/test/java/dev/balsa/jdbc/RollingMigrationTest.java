@@ -162,7 +162,9 @@ class RollingMigrationTest {
     call(1, "INSERT INTO authors VALUES (1, 'ann@example.org')");
     String addColumn = "ALTER TABLE authors ADD COLUMN age INTEGER DEFAULT 7";
     deploy(Migration.sql(2, addColumn, "DELETE FROM authors", "DROP TABLE missing"));
-    assertThatThrownBy(() -> raise(1)).hasMessageContaining("DROP TABLE missing");
+    assertThatThrownBy(() -> raise(1)).hasMessageContainingAll("trial", "DROP TABLE missing");
+    // An earlier release logs the raise without a trial.
+    var unused = nodes.get(1).propose(nodes.get(1).machineControl().orElseThrow().versionEntry(2));
     await(() -> nodes.values().stream().allMatch(node -> node.haltedEntry().isPresent()));
     long index = nodes.get(1).haltedEntry().orElseThrow().index();
     eventually(() -> nodes.get(1).skipEntry(index, Set.of()).get());
@@ -188,11 +190,12 @@ class RollingMigrationTest {
       for (String step : STEPS) {
         plain.execute(step);
       }
+      plain.execute("CREATE TABLE only_in_the_file (id INTEGER)");
       plain.execute("INSERT INTO authors VALUES (1, 'ann@example.org')");
       plain.execute("INSERT INTO posts VALUES (1, 1, 'hello'), (2, 9, 'an orphan')");
       plain.commit();
     }
-    code = () -> new Scripted(database, STEPS, secondVersion("DELETE FROM drafts"));
+    code = () -> new Scripted(database, STEPS, secondVersion("DROP TABLE only_in_the_file"));
     nodes.put(1, builder(1).bootstrapFromState(Members.of("1=" + address(1)), file).start());
     assertThat(rows(1, POSTS)).hasSize(2);
     join(2);

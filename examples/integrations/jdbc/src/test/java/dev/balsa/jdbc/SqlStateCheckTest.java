@@ -16,6 +16,8 @@ import java.sql.Statement;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SqlStateCheckTest {
   private static final String TABLE = "CREATE TABLE notes (id INTEGER PRIMARY KEY, body TEXT)";
@@ -50,6 +52,23 @@ class SqlStateCheckTest {
         assertThat(writeAndCheck(cluster, "after " + id).verdict())
             .isEqualTo(id == 1 ? Verdict.EQUAL : Verdict.INCOMPLETE);
       }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"json_extract(body, '$.kind')", "zeroblob(id << 40)"})
+  void aGeneratedColumnThatFailsForARowHidesNoOtherRowAndPreventsNoCheckpoint(String expression)
+      throws Exception {
+    Replica.Log log = new Replica.Log();
+    Replica old = new Replica(SqlDatabase.sqlite(), log, root.resolve("db"), true, TABLE).start();
+    old.batch(Replica.Log.level(5), old.settings(true));
+    old.write("INSERT INTO notes (id, body) VALUES (1, 'no JSON'), (2, '{}')");
+    try (Replica replica =
+        old.restart("ALTER TABLE notes ADD COLUMN kind AS (" + expression + ")")) {
+      replica.verifyCheckpoint(replica.checkpointTo(root.resolve("checkpoint")));
+      String before = replica.hash();
+      replica.write("DELETE FROM notes WHERE id = 2");
+      assertThat(replica.hash()).isNotEqualTo(before);
     }
   }
 

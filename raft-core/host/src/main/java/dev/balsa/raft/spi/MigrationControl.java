@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,29 @@ public interface MigrationControl {
 
   /** A hash of this code's schema steps and its migrations up to this version, or a constant. */
   long digest(int version);
+
+  /**
+   * Why the pending migrations up to this version have failed on an empty copy of this replica's
+   * schema; null if they have not. It is known from the start, so the call does no work.
+   */
+  default @Nullable String trialFailure(int version) {
+    return null;
+  }
+
+  /**
+   * Whether the SQL of the raise at this index has failed. The log holds that SQL, not the code.
+   */
+  default boolean hasSqlFailedAt(long index) {
+    return false;
+  }
+
+  /** For a catalog: this host's replicas by shard, or null while it is starting some of them. */
+  default @Nullable Map<Long, MachineControl> shards() {
+    return Map.of();
+  }
+
+  /** Sets where a catalog finds its {@link #shards}. */
+  default void trackShards(Supplier<@Nullable Map<Long, MachineControl>> shards) {}
 
   /** Whether this command may run a migration. */
   boolean isMigration(byte[] command);

@@ -91,6 +91,7 @@ final class Control implements MachineControl {
     isExact = row != null && row.length > ROW_BYTES;
     setVersion(row == null ? 1 : ByteBuffer.wrap(row).getInt(Long.BYTES));
     settings.load(rows, machine.schemaFingerprints());
+    migrations.review(rows);
   }
 
   void apply(Operation.Settings entry) throws IOException {

@@ -36,9 +36,10 @@ public final class Migration {
   }
 
   /**
-   * For a SQL machine: deterministic DDL and DML, which run in one transaction. If the rows violate
-   * a constraint, the raise is refused and nothing changes. Any other failure halts the group. The
-   * log carries the text, so a refused migration can be corrected.
+   * For a SQL machine: deterministic DDL and DML, which run in one transaction. If they fail on an
+   * empty copy of the schema, or the rows violate a constraint, the raise is refused and nothing
+   * changes. Any other failure halts the group. The log carries the text, so a refused migration
+   * can be corrected.
    *
    * @param version from 2
    * @param statements at least one

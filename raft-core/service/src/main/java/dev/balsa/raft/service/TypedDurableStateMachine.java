@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +68,17 @@ public abstract class TypedDurableStateMachine<C, R> extends TypedMachine<C, R>
 
   /** Passes the key and value of every committed session row to {@code rows}, in any order. */
   protected abstract void readSessionRows(BiConsumer<byte[], byte[]> rows) throws Exception;
+
+  /**
+   * Whether the session rows show that the group has refused a migration that is in its log. For
+   * {@link #openDatabase}, which must then not change the schema: a new member replays that
+   * migration, and needs the schema that it was logged for.
+   *
+   * @param rows returns the stored value of a key, or null
+   */
+  protected static boolean hasRefusedMigration(Function<byte[], byte @Nullable []> rows) {
+    return Migrations.hasRefusal(rows);
+  }
 
   /** Stores the pending write and {@code index} in one atomic write, which need not be synced. */
   protected abstract void commit(long index) throws Exception;

@@ -382,6 +382,25 @@ public abstract class TypedMachine<C, R> implements StateMachine<Applied<R>> {
         "the log has a SQL migration; run the same kind of machine on all members");
   }
 
+  /**
+   * Tries SQL migrations, as one raise, on an empty copy of the database. Called when that has just
+   * been opened or migrated. The default finds nothing.
+   *
+   * @return why they would fail whatever the rows are, which refuses the raise; or null
+   * @throws Exception if the trial itself fails, which refuses nothing
+   */
+  protected @Nullable String trySqlMigrations(List<Migration> migrations) throws Exception {
+    return null;
+  }
+
+  /**
+   * A SQL migration's text without what cannot change its effect, such as comments. Groups store
+   * its hash, so it must never change. The default joins the statements.
+   */
+  protected String canonicalSql(Migration migration) {
+    return String.join(";", migration.statements());
+  }
+
   private Applied<R> onUndecodable(long index, IOException cause) throws IOException {
     // Other members may have applied it, so skipping it unasked could make this one diverge.
     if (!skipsUndecodable(index)) {

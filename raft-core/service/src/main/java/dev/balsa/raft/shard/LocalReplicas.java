@@ -12,6 +12,7 @@ import dev.balsa.raft.node.RepairStatus;
 import dev.balsa.raft.service.Applied;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards.Replica;
+import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -184,6 +185,24 @@ final class LocalReplicas<R, M extends StateMachine<Applied<R>>> {
         .map(RepairStatus::description)
         .findFirst()
         .orElse("");
+  }
+
+  /** The running replicas; null while one that has data is starting. For any thread. */
+  @Nullable Map<Long, MachineControl> controls() {
+    Map<Long, MachineControl> controls = new TreeMap<>();
+    for (Map.Entry<Long, Placement> shard : cluster.catalog().shards.entrySet()) {
+      long id = shard.getKey();
+      Placement placement = shard.getValue();
+      Replica<R, M> replica = running.get(id);
+      if (replica != null && placement.hosts().contains(cluster.self())) {
+        controls.put(id, replica.node().machineControl().orElseThrow());
+      } else if (placement.phase() == Phase.READY
+          && placement.replicas().contains(cluster.self())
+          && failures.failedStart(id) == null) {
+        return null;
+      }
+    }
+    return controls;
   }
 
   /** See {@link Shards#localProblems}. For any thread. */

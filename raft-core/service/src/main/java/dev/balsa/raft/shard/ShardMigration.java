@@ -58,6 +58,12 @@ final class ShardMigration {
 
   /** Raises the catalog to the highest version, up to this one, that all hosts support. */
   CompletableFuture<Void> raiseNewService(int version) {
+    String mistake = Objects.requireNonNull(migrations).trialFailure(version);
+    if (mistake != null) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException(
+              "the migrations fail: " + mistake + ". Correct them, and restart the hosts"));
+    }
     return cluster
         .node()
         .raiseApplicationVersion(version)
@@ -92,18 +98,23 @@ final class ShardMigration {
       return report(version, RefusedException.MIGRATION_REFUSED, reason);
     }
     // A majority founds a new shard, so that cannot wait for the answers of all replicas.
-    if (shard.phase() == Phase.CREATING) {
-      return node.propose(control.versionEntry(version));
+    if (shard.phase() == Phase.CREATING && !shard.isAdopted()) {
+      String mistake = machine.trialFailure(version);
+      return mistake == null
+          ? node.propose(control.versionEntry(version))
+          : report(version, RefusedException.MIGRATION_REFUSED, mistake);
     }
+    long earlierRefusals = machine.refusals();
     return node.raiseApplicationVersion(version)
         .thenApply(done -> true)
         .exceptionallyCompose(
             thrown -> {
               RaftException failure = RaftException.from(thrown);
-              if (failure.code().equals(RefusedException.MIGRATION_REFUSED)) {
+              if (machine.refusals() != earlierRefusals) {
                 return CompletableFuture.completedFuture(true); // the next step reports it
               } else if (failure instanceof RefusedException refused
-                  && refused.code().equals(RefusedException.MIGRATIONS_DIFFER)) {
+                  && (refused.code().equals(RefusedException.MIGRATIONS_DIFFER)
+                      || refused.code().equals(RefusedException.MIGRATION_REFUSED))) {
                 return report(version, refused.code(), refused.refusal().detail());
               }
               return CompletableFuture.failedFuture(failure);

@@ -9,6 +9,7 @@ import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.StateMachine;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +96,10 @@ final class ShardSteps {
               && (shard.replicas().contains(cluster.self()) || shard.phase() == Phase.REMOVING);
       if (isEmpty != inventory.empty().contains(cluster.self())) {
         return cluster.report(new Change.SetEmpty(id, cluster.self(), isEmpty));
+      }
+      // A restored shard serves once its configuration is recorded, so it migrates before that.
+      if (leads && inventory.configuration().isAnnounced() && canRaise()) {
+        return raise(status, new ShardMigration(cluster, shard, node));
       }
       Supplier<CompletableFuture<?>> step =
           leads && Cluster.isCommitted(status)
@@ -192,13 +197,42 @@ final class ShardSteps {
         shard.phase() == Phase.CREATING
             ? shard.isAdopted()
             : shard.version() < node.applicationVersion();
-    if (node.applicationVersion() >= version || (isUnreported && migration.isNeededFor(version))) {
-      if (shard.phase() == Phase.CREATING) {
-        var unused = record(status); // If it is lost, InventorySteps repeats it.
-      }
-      return cluster.report(
-          new Change.Serving(id, shard.operation(), node.applicationVersion(), confirmed));
+    if (node.applicationVersion() < version && !(isUnreported && migration.isNeededFor(version))) {
+      return raise(status, migration);
     }
+    if (shard.phase() == Phase.CREATING && canRaise()) {
+      // An adopted group migrates first too, but a member that is down must not keep it from
+      // serving.
+      CompletableFuture<?> attempt = raise(status, migration);
+      return attempt == null
+          ? null
+          : attempt
+              .thenApply(done -> true)
+              .exceptionallyCompose(failure -> reportServing(status, confirmed));
+    }
+    return reportServing(status, confirmed);
+  }
+
+  private CompletableFuture<Boolean> reportServing(Status status, List<Long> confirmed) {
+    if (shard.phase() == Phase.CREATING) {
+      var unused = record(status); // If it is lost, InventorySteps repeats it.
+    }
+    return cluster
+        .report(new Change.Serving(id, shard.operation(), node.applicationVersion(), confirmed))
+        .thenApply(done -> true);
+  }
+
+  /** Whether the shard is below the catalog's version, and nothing is known to prevent a raise. */
+  private boolean canRaise() {
+    int version = cluster.node().applicationVersion();
+    return node.applicationVersion() < version
+        && !cluster.catalog().refusals.holds(id)
+        && (cluster.wantedLevel() >= MigrationControl.FEATURE_LEVEL
+            || !new ShardMigration(cluster, shard, node).isNeededFor(version));
+  }
+
+  private @Nullable CompletableFuture<?> raise(Status status, ShardMigration migration) {
+    int version = cluster.node().applicationVersion();
     if (!Cluster.isCommitted(status)) {
       return null;
     }

@@ -737,6 +737,10 @@ public final class Shards<C, R, M extends StateMachine<Applied<R>>> {
       Cluster cluster = new Cluster(host, catalog, node, new Dispatcher(catalog, node));
       LocalReplicas<R, M> replicas =
           new LocalReplicas<>(cluster, id -> checked(machines.apply(id), catalog), onStart);
+      node.machineControl()
+          .flatMap(MachineControl::migrationControl)
+          .orElseThrow()
+          .trackShards(replicas::controls);
       ReplicaReconciler<R, M> reconciler = new ReplicaReconciler<>(cluster, replicas);
       cluster.dispatcher().start(List.of(reconciler, new HostSteps(cluster, clientAddress)));
       return new Shards<>(commands, cluster, replicas, reconciler);

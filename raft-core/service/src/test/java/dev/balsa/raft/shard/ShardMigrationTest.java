@@ -5,18 +5,24 @@ import static dev.balsa.raft.shard.Hosts.FIRST;
 import static dev.balsa.raft.shard.Hosts.SHARD;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.message.MemberQuery;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RaftException;
+import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Migration;
 import dev.balsa.raft.service.RejectedException;
+import dev.balsa.raft.service.TypedClient;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class ShardMigrationTest {
   private final Hosts hosts = new Hosts();
   private int attempts;
+  private boolean failsTrial;
 
   /** Its one statement is a number that it adds. It refuses if the total is negative. */
   private class Migrating extends Leases {
@@ -34,6 +40,11 @@ class ShardMigrationTest {
 
     @Override
     protected void checkMigration(Migration migration) {}
+
+    @Override
+    protected String trySqlMigrations(List<Migration> migrations) {
+      return failsTrial ? "no such table" : null;
+    }
 
     @Override
     protected void runSqlMigrations(List<Migration> migrations, Migration.Action commit)
@@ -129,6 +140,85 @@ class ShardMigrationTest {
         .hasMessageContaining("member 3 has other migrations")
         .returns(RefusedException.MIGRATIONS_DIFFER, RaftException::code);
     assertThat(hosts.on(4).catalog().applicationVersion()).isEqualTo(1);
+  }
+
+  @Test
+  void hostsWithDifferentKindsOfShardsCanBeRaised() {
+    use("100");
+    hosts.begin();
+    hosts.await(hosts.on(4).create(8, Set.of(4L)));
+    deployAll();
+    hosts.machines = Leases::new;
+    hosts.deploy(4, 2);
+    hosts.await(hosts.on(4).raiseVersion(2));
+    assertThat(versions()).containsExactly(2, 2);
+    assertThat(total(SHARD)).isEqualTo(100);
+  }
+
+  /** A machine on the heap is tried when it loads a snapshot. */
+  private void failTrialOnHostThree() {
+    add(SHARD, 1);
+    hosts.run(1_000);
+    hosts.await(hosts.node(3).takeSnapshot());
+    deployAll();
+    failsTrial = true;
+    hosts.deploy(3, 2);
+  }
+
+  @Test
+  void aTrialThatFailsOnOneHostRefusesTheCatalogsRaise() {
+    use("100");
+    hosts.begin();
+    failTrialOnHostThree();
+    assertThat(RaftException.from(hosts.failureOf(hosts.on(4).raiseVersion(2))))
+        .hasMessageContainingAll("member 3", "shard 7: no such table")
+        .returns(RefusedException.MIGRATION_REFUSED, RaftException::code);
+    assertThat(hosts.on(4).catalog().applicationVersion()).isEqualTo(1);
+    assertThat(attempts).isZero();
+  }
+
+  @Test
+  void aShardRefusesAloneIfItsTrialFailsAfterTheCatalogsRaise() {
+    use("100");
+    hosts.begin();
+    failTrialOnHostThree();
+    RaftNode<?> catalog = hosts.on(4).catalog();
+    hosts.await(catalog.propose(catalog.machineControl().orElseThrow().versionEntry(2)));
+    assertThat(hosts.failureOf(hosts.on(4).raiseVersion(2)))
+        .hasMessageContainingAll("shards [7] refused", "no such table");
+    assertThat(attempts).isZero();
+  }
+
+  @Test
+  void aMemberOfAnEarlierReleaseIsNotAskedForATrial() {
+    use("100");
+    hosts.featureLevel = 4;
+    hosts.begin();
+    deployAll();
+    Set<Integer> questionSizes = new TreeSet<>();
+    hosts.network.intercept(
+        (message, delivery) -> {
+          if (message instanceof MemberQuery query && query.topic() == 70 && !query.isAnswer()) {
+            questionSizes.add(query.payload().length);
+          }
+          delivery.run();
+        });
+    hosts.await(hosts.on(4).raiseVersion(2));
+    assertThat(questionSizes).containsExactly(Integer.BYTES);
+  }
+
+  @Test
+  void anAdoptedGroupMigratesBeforeItServes() {
+    use("100");
+    hosts.begin();
+    deployAll();
+    hosts.await(hosts.on(4).raiseVersion(2));
+    var alone =
+        hosts.await(hosts.running.get(1L).groupAsync(99, new Leases(1), Members.of("1=m1")));
+    hosts.await(TypedClient.of(Leases.COMMANDS, alone).propose(new Leases.Add(8)));
+    hosts.await(alone.stopGroup());
+    assertThat(hosts.await(hosts.on(1).adopt(99, Set.of(1L))).version()).isEqualTo(2);
+    assertThat(total(99)).isEqualTo(108);
   }
 
   @Test

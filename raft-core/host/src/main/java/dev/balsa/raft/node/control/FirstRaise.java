@@ -41,6 +41,7 @@ public final class FirstRaise implements GroupPart {
     POLL,
     PROPOSING,
     PROPOSED,
+    REFUSED,
     NOT_NEEDED
   }
 
@@ -116,7 +117,7 @@ public final class FirstRaise implements GroupPart {
 
   @Override
   public void beforeTick() {
-    isWaiting = holdsCommands() && step != Step.PROPOSED;
+    isWaiting = holdsCommands() && step != Step.PROPOSED && step != Step.REFUSED;
     if (!isWaiting) {
       stop();
     } else if (step == Step.POLL && MemberQueries.isAvailable(core.status())) {
@@ -141,8 +142,16 @@ public final class FirstRaise implements GroupPart {
         awaited.add(member.id());
       }
     }
+    String failure = polls.migrations.trialFailure(version);
     if (version <= control.version()) {
       step = Step.NOT_NEEDED;
+    } else if (awaited.isEmpty() && failure != null) {
+      // The other founders have the same schema and migrations. In the log these would halt them.
+      LOG.error(
+          "group {} is new, and takes no command because its migrations fail: {}. Correct them, and restart the members",
+          group.id(),
+          failure);
+      step = Step.REFUSED;
     } else if (awaited.isEmpty()) {
       wake.run();
       step = Step.PROPOSING; // so that only the settings and the time come first

@@ -7,11 +7,14 @@ import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.spi.MachineControl;
 import dev.balsa.raft.spi.MigrationControl;
 import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import java.util.function.LongToIntFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks a group's members which migrations they have up to a version, and answers them.
+ * Asks a group's members which migrations they have up to a version, and how their trial has ended,
+ * and answers them.
  *
  * <p><b>Threads.</b> Any.
  */
@@ -19,7 +22,14 @@ import org.jspecify.annotations.Nullable;
 public final class MigrationPolls {
   private static final int ANSWER_BYTES = Integer.BYTES + Long.BYTES;
 
+  /** The question about the trial is the version and one more byte. */
+  private static final int TRIAL_QUESTION_BYTES = Integer.BYTES + 1;
+
+  /** A release that supports this level answers it, whichever level the group uses. */
+  private static final int TRIAL_LEVEL = 5;
+
   public final MigrationControl migrations;
+  private final LongToIntFunction supportedLevels;
   private final MachineControl control;
   private final MemberQueries queries;
   private final long self;
@@ -53,7 +63,12 @@ public final class MigrationPolls {
     }
   }
 
-  public MigrationPolls(HostContext context, MemberQueries queries, MachineControl control) {
+  public MigrationPolls(
+      HostContext context,
+      MemberQueries queries,
+      MachineControl control,
+      LongToIntFunction supportedLevels) {
+    this.supportedLevels = supportedLevels;
     this.migrations = control.migrationControl().orElseThrow();
     this.control = control;
     this.queries = queries;
@@ -64,6 +79,8 @@ public final class MigrationPolls {
         (from, version, reply) -> {
           if (version.length == Integer.BYTES) {
             reply.accept(answer(ByteBuffer.wrap(version).getInt()));
+          } else if (version.length == TRIAL_QUESTION_BYTES) {
+            reportTrial(ByteBuffer.wrap(version).getInt(), reply);
           }
         });
   }
@@ -74,6 +91,26 @@ public final class MigrationPolls {
     Poll<byte[]> poll = queries.open(Topics.MIGRATIONS, question);
     poll.record(self, answer(version));
     return poll;
+  }
+
+  /** As {@link #open}, for the {@link TrialReport} of each member that {@link #runsTrials}. */
+  public Poll<byte[]> openTrials(int version) {
+    byte[] question = ByteBuffer.allocate(TRIAL_QUESTION_BYTES).putInt(version).array();
+    Poll<byte[]> poll = queries.open(Topics.MIGRATIONS, question);
+    reportTrial(version, answer -> poll.record(self, answer));
+    return poll;
+  }
+
+  /** Whether this member's release tries migrations. */
+  public boolean runsTrials(long member) {
+    return member == self || supportedLevels.applyAsInt(member) >= TRIAL_LEVEL;
+  }
+
+  private void reportTrial(int version, Consumer<byte[]> reply) {
+    TrialReport report = TrialReport.of(control, version);
+    if (report != null) {
+      reply.accept(report.encode());
+    }
   }
 
   private byte[] answer(int version) {

@@ -21,6 +21,8 @@ import dev.balsa.raft.node.loop.HostLoop;
 import dev.balsa.raft.node.peers.PeerGate;
 import dev.balsa.raft.node.repair.GroupRepair;
 import dev.balsa.raft.spi.LogIdentity;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.MigrationControl;
 import dev.balsa.raft.spi.Transport;
 import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.trace.TraceSink;
@@ -195,6 +197,7 @@ public final class GroupStart {
     requireSupportedLevel(id, log);
     long applied = state.recover(log);
     LoggedShapes.check(context, id, state.applier.control(), applied, log);
+    requireWorkingMigrations(id, state.applier.control(), log);
     RaftConfig config =
         HostSettings.coreConfig(context.options, identity.member(), id, identity.bootEpoch());
     RawNode raw = new RawNode(config, log, applied, traces.apply(id));
@@ -217,6 +220,26 @@ public final class GroupStart {
       loop.peers().introduce(id, origin.contacts(id));
     }
     return new GroupLoop<>(context, loop, state.health, gate, core, state.applier, log);
+  }
+
+  /**
+   * Refuses to found a group that could never take a command. One of several founders may only have
+   * lost its disk, and will then receive tables that were imported; there the leader decides.
+   */
+  private static void requireWorkingMigrations(long id, MachineControl control, RecoveredLog log)
+      throws IOException {
+    MigrationControl migrations = control == null ? null : control.migrationControl().orElse(null);
+    if (migrations != null
+        && log.lastIndex() == 0
+        && log.snapshot().membership().members().size() == 1
+        && migrations.awaitsFirstRaise()) {
+      String failure = migrations.trialFailure(control.supportedVersion());
+      if (failure != null) {
+        throw new IOException(
+            "cannot found group %s, because its migrations fail: %s. Correct them, and start again"
+                .formatted(id, failure));
+      }
+    }
   }
 
   /** A release must not apply, or vote on, a log that may hold what it cannot read. */

@@ -8,6 +8,8 @@ import dev.balsa.raft.model.RecoveredLog;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.spi.MachineControl;
+import dev.balsa.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -36,7 +38,7 @@ final class StoredLevels {
   }
 
   /** Reads them once, before the first group starts whose level may not be decided. */
-  void beforeStart(RecoveredLog log) {
+  void beforeStart(RecoveredLog log, StateMachine<?> machine) {
     Membership membership = latest(log);
     if (hasRead || (LevelsInUse.isDecided(membership) && membership.isBound())) {
       return;
@@ -49,10 +51,21 @@ final class StoredLevels {
       return; // only running groups count on such an engine
     }
     stored.stream().filter(id -> !isRunning.test(id)).forEach(this::read);
-    if (context.levels.own() == LevelsInUse.NONE && !context.storage.deletedGroups().isEmpty()) {
+    if (context.levels.own() == LevelsInUse.NONE
+        && !context.storage.deletedGroups().isEmpty()
+        && !needsLaterLevel(machine)) {
       // A tombstone keeps no level, and proves only this one.
       context.levels.recordOwn(DeletionRules.TOMBSTONE_LEVEL);
     }
+  }
+
+  /**
+   * No release of the tombstone's level can run this program, and the program would not work at
+   * that level. A host without groups then counts as a new one.
+   */
+  private boolean needsLaterLevel(StateMachine<?> machine) {
+    MachineControl control = machine.machineControl().orElse(null);
+    return context.options.strict() || (control != null && control.supportedVersion() > 1);
   }
 
   private void read(long id) {

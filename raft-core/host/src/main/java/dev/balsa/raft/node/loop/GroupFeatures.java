@@ -148,7 +148,7 @@ public final class GroupFeatures<R> {
     this.migrationPolls =
         control == null || control.migrationControl().isEmpty()
             ? null
-            : new MigrationPolls(context, queries, control);
+            : new MigrationPolls(context, queries, control, peers.reports()::featureLevel);
     FirstRaise firstRaise =
         control == null || migrationPolls == null
             ? null
