@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.jdbc;
 
+import java.io.IOException;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -44,19 +45,29 @@ final class Journal {
 
   /** Called before the write runs. */
   void add(String text, @Nullable Object[] values, SqlClock clock) {
-    bytes += 64 + text.length();
-    for (Object value : values) {
-      bytes +=
-          24
-              + (value instanceof byte[] array
-                  ? array.length
-                  : value instanceof String string ? 2L * string.length() : 0);
-    }
+    bytes += sizeOf(text, values);
     // Past the bound the current command can still be undone, since its own writes are not
     // repeated.
     if (bytes <= MAX_BYTES) {
       writes.add(new Write(text, values, clock));
     }
+  }
+
+  /** Whether {@link #add} would keep this write, so that it can be repeated. */
+  boolean canKeep(String text, @Nullable Object[] values) {
+    return bytes + sizeOf(text, values) <= MAX_BYTES;
+  }
+
+  private static long sizeOf(String text, @Nullable Object[] values) {
+    long size = 64L + text.length();
+    for (Object value : values) {
+      size +=
+          24
+              + (value instanceof byte[] array
+                  ? array.length
+                  : value instanceof String string ? 2L * string.length() : 0);
+    }
+    return size;
   }
 
   /** Drops the last write, if it was added with this very array and then did not run. */
@@ -98,6 +109,35 @@ final class Journal {
     if (bytes == bytesAtMark) {
       return;
     }
+    writes.subList(writesAtMark, writes.size()).clear();
+    bytes = bytesAtMark;
+    repeat(strict);
+    save(); // or a batch of many rejections would take quadratic time
+  }
+
+  /**
+   * Makes it as if a write of the library had run at the mark. All writes since then must have been
+   * {@linkplain #canKeep kept}.
+   */
+  void insertAtMark(String text, StrictMode strict) {
+    Object[] none = {};
+    writes.add(writesAtMark, new Write(text, none, SqlClock.LOCAL));
+    bytes += sizeOf(text, none);
+    try {
+      repeat(strict);
+    } catch (SQLException | RuntimeException e) {
+      // Other members do not repeat here, so this must never pass for the command's violation.
+      IOException fault = database.faultIn(e);
+      IllegalStateException failure =
+          new IllegalStateException(
+              "cannot repeat the transaction: " + e.getMessage(), fault == null ? e : fault);
+      sql.fail(fault == null ? failure : fault);
+      throw failure;
+    }
+  }
+
+  /** Rolls back, and runs the writes again. */
+  private void repeat(@Nullable StrictMode strict) throws SQLException {
     if (!database.rollBack(sql, saved >= 0)) {
       if (!isComplete) {
         throw new IllegalStateException(
@@ -107,15 +147,12 @@ final class Journal {
       hasLostSavepoint |= saved >= 0;
       saved = -1;
     }
-    writes.subList(writesAtMark, writes.size()).clear();
-    bytes = bytesAtMark;
     for (Write write : writes.subList(Math.max(saved, 0), writes.size())) {
       if (strict != null) {
         strict.beforeRepeat(write.clock);
       }
       var unused = sql.run(write.text, write.values, Journal::execute);
     }
-    save(); // or a batch of many rejections would take quadratic time
   }
 
   private static boolean execute(PreparedStatement statement) throws SQLException {
