@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.balsa.raft.spi.CorruptDataException;
+import dev.balsa.raft.spi.TransientStorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteException;
+
+class SqliteCheckpointerTest {
+  private static final String TABLE = "CREATE TABLE t (id INTEGER PRIMARY KEY, n, content)";
+  private static final String WRITE = "REPLACE INTO t VALUES (?, ?, printf('%.1000000c', ?))";
+
+  @TempDir Path directory;
+
+  @Test
+  @Tag("slow")
+  void theWalOfABusyLargeFileStaysBoundedAndAFlushedCommitIsInTheFiles() throws Exception {
+    Replica.Log log = new Replica.Log();
+    Path wal = directory.resolve("live/state.sqlite-wal");
+    long largest = 0;
+    Replica replica =
+        new Replica(SqlDatabase.sqlite(), log, directory.resolve("live"), false, TABLE).start();
+    try {
+      // Each commit follows the last at once, so the background thread alone never restarts the
+      // WAL.
+      for (int n = 0; n < 200; n++) {
+        replica.write(WRITE, n % 20, n, String.valueOf((char) ('a' + n % 23)));
+        largest = Math.max(largest, Files.size(wal));
+      }
+      assertThat(replica.rows("SELECT * FROM pragma_journal_size_limit"))
+          .as("background checkpoints are on")
+          .containsExactly(String.valueOf(128 << 20));
+      assertThat(largest).isLessThan(45L << 20);
+      assertThat(replica.flush().toCompletableFuture().join()).isEqualTo(200);
+      Path copy = Files.createDirectory(directory.resolve("crashed"));
+      Files.copy(wal, copy.resolve("state.sqlite-wal"));
+      Files.copy(wal.resolveSibling("state.sqlite"), copy.resolve("state.sqlite"));
+      Replica restarted = new Replica(SqlDatabase.sqlite(), log, copy, false, TABLE).start();
+      try {
+        assertThat(restarted.index).isEqualTo(200);
+        assertThat(restarted.hash()).isEqualTo(replica.hash());
+      } finally {
+        restarted.close();
+      }
+      assertThat(replica.context.reported()).isEmpty();
+    } finally {
+      replica.close();
+    }
+    assertThat(wal).doesNotExist();
+  }
+
+  @Test
+  void aFailedCheckpointIsReportedAndFailsTheNextCommit() throws Exception {
+    Path file = directory.resolve("state.sqlite");
+    CompletableFuture<IOException> reported = new CompletableFuture<>();
+    try (Sql sql = SqlDatabase.sqlite().connect(file);
+        var checkpointer = new SqliteCheckpointer(sql, file, reported::complete)) {
+      sql.execute(TABLE);
+      sql.execute("INSERT INTO t VALUES (1, 1, zeroblob(17000000))");
+      sql.commit();
+      checkpointer.afterCommit();
+      sql.execute("INSERT INTO t VALUES (2, 2, zeroblob(5000000))");
+      sql.commit();
+      Files.write(SqliteSpace.sibling(file, "-wal"), new byte[0]);
+
+      assertThatThrownBy(
+              () -> {
+                checkpointer.afterCommit(); // may already see the failure
+                reported.get(1, TimeUnit.MINUTES);
+                checkpointer.afterCommit();
+              })
+          .isInstanceOf(SQLException.class)
+          .hasCauseInstanceOf(TransientStorageException.class);
+      assertThat(reported.get(1, TimeUnit.MINUTES))
+          .hasMessageContainingAll("cannot copy", file.toString());
+    }
+  }
+
+  @Test
+  void aFailedSyncCountsAsCorruption() {
+    var failure = new SQLiteException("disk I/O error", SQLiteErrorCode.SQLITE_IOERR_FSYNC);
+    assertThat(SqliteCheckpointer.faultOf(directory, failure))
+        .isInstanceOf(CorruptDataException.class);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3.49.1,false", "3.51.2,false", "3.51.3,true", "3.53.4,true", "3.100.0,true"})
+  void onlyVersionsWithoutTheWalResetBugUseASecondConnection(String version, boolean isSafe) {
+    assertThat(SqliteCheckpointer.isSafeIn(version)).isEqualTo(isSafe);
+  }
+}
