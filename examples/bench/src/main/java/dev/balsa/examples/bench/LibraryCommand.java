@@ -41,6 +41,7 @@ import picocli.CommandLine.Spec;
       "The modes ordered and remote-ordered use ordered sessions, on the members of their baselines,"
           + " sessions and remote.",
       "With --modes remote and --against jraft-rpc, a client in a fourth process proposes.",
+      "With BALSA_JAVA_OPTS=-Dbench.keys=N, each database has N keys instead of 4096. SQLite starts with all of them.",
       "With BALSA_JAVA_OPTS=-Dbench.blocking=true, threads wait for the requests instead of callbacks."
     },
     mixinStandardHelpOptions = true,

@@ -54,6 +54,11 @@ final class DatabaseAlone implements Proposer {
     try (Statement statement = database.createStatement()) {
       statement.execute(Upserts.TABLE);
     }
+    try (PreparedStatement fill = database.prepareStatement(Upserts.FILL)) {
+      fill.setInt(1, 0);
+      fill.setInt(2, Upserts.KEYS);
+      fill.executeUpdate();
+    }
     database.setAutoCommit(false);
     PreparedStatement statement = database.prepareStatement(Upserts.UPSERT);
     return batch -> {

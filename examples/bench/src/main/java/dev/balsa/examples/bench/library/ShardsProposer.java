@@ -30,6 +30,7 @@ final class ShardsProposer implements Proposer {
   private final @Nullable RemoteClient<byte[], Long, Long, Long> client;
   private final Set<Long> hosts;
   private final int count;
+  private final boolean isSqlite;
 
   /** Shards 1 to this one exist. */
   private int created;
@@ -38,6 +39,7 @@ final class ShardsProposer implements Proposer {
     String address = RemoteProposer.clientAddress(members, host.self().id());
     hosts = members.addresses().keySet();
     count = setup.groups();
+    isSqlite = setup.mode() == Mode.SQLITE;
     shards =
         Shards.on(host, Codec.BYTES, id -> Upserts.machine(setup.mode()))
             .clientAddress(address)
@@ -75,6 +77,9 @@ final class ShardsProposer implements Proposer {
   private void createUpTo(int last) {
     while (created < last) {
       shards.create(++created, hosts).join();
+      if (isSqlite) {
+        Upserts.fillCommands().forEach(fill -> client().propose(created, fill).join());
+      }
       client().propose(created, Upserts.command(new byte[0])).join();
     }
   }

@@ -13,6 +13,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.rocksdb.RocksDBException;
 
@@ -23,8 +25,15 @@ final class Upserts {
   static final String UPSERT =
       "INSERT INTO items VALUES (?, ?) ON CONFLICT (id) DO UPDATE SET data = excluded.data";
 
-  /** Per database. With many more, the size of the state would hide the cost of replication. */
-  private static final int KEYS = 4096;
+  /** Inserts the rows between two keys, as large as those of the default load. */
+  static final String FILL =
+      "WITH RECURSIVE ids (id) AS (SELECT ? UNION ALL SELECT id + 1 FROM ids WHERE id + 1 < ?)"
+          + " INSERT INTO items SELECT id, zeroblob(264) FROM ids";
+
+  /** Per database. With many more, the size of the state hides the cost of replication. */
+  static final int KEYS = Math.max(1, Integer.getInteger("bench.keys", 4096));
+
+  private static final int ROWS_PER_FILL = 16_384;
 
   private Upserts() {}
 
@@ -34,6 +43,12 @@ final class Upserts {
         .putLong(ThreadLocalRandom.current().nextLong())
         .put(payload)
         .array();
+  }
+
+  /** The commands that give a SQLite database all its rows. Each holds only its first key. */
+  static Stream<byte[]> fillCommands() {
+    return IntStream.iterate(0, first -> first < KEYS, first -> first + ROWS_PER_FILL)
+        .mapToObj(first -> ByteBuffer.allocate(Integer.BYTES).putInt(first).array());
   }
 
   static long key(byte[] command) {
@@ -86,7 +101,12 @@ final class Upserts {
 
     @Override
     protected Long apply(byte[] command, long index) {
-      update(UPSERT, key(command), command);
+      if (command.length == Integer.BYTES) {
+        int first = ByteBuffer.wrap(command).getInt();
+        update(FILL, first, Math.min(KEYS, first + ROWS_PER_FILL));
+      } else {
+        update(UPSERT, key(command), command);
+      }
       return index;
     }
   }
