@@ -9,7 +9,9 @@ import dev.balsa.raft.spi.SkipId;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +25,32 @@ sealed interface Operation {
   int SETTINGS_KIND = 12;
   int OWNED_KIND = 16;
 
-  Codec<Operation> CODEC = Codec.of(Operation::write, Operation::read);
+  /** Commands in sessions are nearly all entries, so they skip the streams. */
+  Codec<Operation> CODEC =
+      new Codec<>() {
+        @Override
+        public void write(Operation operation, DataOutputStream out) throws IOException {
+          Operation.write(operation, out);
+        }
+
+        @Override
+        public Operation read(DataInputStream in) throws IOException {
+          return Operation.read(in);
+        }
+
+        @Override
+        public byte[] encode(Operation operation) {
+          return operation instanceof Sequenced sequenced
+              ? sequenced.toEntry()
+              : Codec.super.encode(operation);
+        }
+
+        @Override
+        public Operation decode(byte[] entry) throws IOException {
+          Sequenced sequenced = Sequenced.ofEntry(entry);
+          return sequenced != null ? sequenced : Codec.super.decode(entry);
+        }
+      };
 
   /** An operation that carries a command of the user's. */
   sealed interface Command extends Operation {
@@ -60,12 +87,40 @@ sealed interface Operation {
 
   record Sequenced(long session, long sequence, long acknowledged, byte[] payload)
       implements Command {
+    private static final byte KIND = 2;
+    private static final int HEADER_BYTES = 2 + 3 * Long.BYTES;
+
     public Sequenced {
       if (acknowledged < 0 || sequence <= acknowledged) {
         throw new IllegalArgumentException(
             "0 <= acknowledged < sequence must hold (acknowledged=%s, sequence=%s)"
                 .formatted(acknowledged, sequence));
       }
+    }
+
+    private byte[] toEntry() {
+      return ByteBuffer.allocate(HEADER_BYTES + payload.length)
+          .put((byte) VERSION)
+          .put(KIND)
+          .putLong(session)
+          .putLong(sequence)
+          .putLong(acknowledged)
+          .put(payload)
+          .array();
+    }
+
+    /** Null unless the entry is a valid one of this kind. */
+    private static @Nullable Sequenced ofEntry(byte[] entry) {
+      if (entry.length < HEADER_BYTES || entry[0] != VERSION || entry[1] != KIND) {
+        return null;
+      }
+      long sequence = SessionRows.longAt(entry, 2 + Long.BYTES);
+      long acknowledged = SessionRows.longAt(entry, 2 + 2 * Long.BYTES);
+      if (acknowledged < 0 || sequence <= acknowledged) {
+        return null;
+      }
+      byte[] payload = Arrays.copyOfRange(entry, HEADER_BYTES, entry.length);
+      return new Sequenced(SessionRows.longAt(entry, 2), sequence, acknowledged, payload);
     }
   }
 

@@ -52,12 +52,10 @@ final class RecentRows {
     }
   }
 
+  /** It has its number and sizes, so that dropping it reads none of its arrays. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Result(byte[] key, byte[] row, Fingerprint fingerprint) {
-    long heldBytes() {
-      return (long) OVERHEAD + row.length + fingerprint.content.length;
-    }
-  }
+  private record Result(
+      long sequence, byte[] row, Fingerprint fingerprint, long storedBytes, long heldBytes) {}
 
   /** The first 16 bytes of a command's SHA-256. A small command is hashed only when needed. */
   static final class Fingerprint {
@@ -121,8 +119,8 @@ final class RecentRows {
     if (window.highestStored > before) {
       table.removeStoredResults(sessionOf(key), before, now);
     }
-    while (!window.results.isEmpty() && sequenceOf(window.results.element().key) <= now) {
-      release(window.results.remove());
+    while (!window.results.isEmpty() && window.results.element().sequence <= now) {
+      release(sessionOf(key), window.results.remove());
     }
   }
 
@@ -133,17 +131,19 @@ final class RecentRows {
       table.put(key, fingerprint.fillIn(row));
       return;
     }
-    Result result = new Result(key, row, fingerprint);
+    long held = (long) OVERHEAD + row.length + fingerprint.content.length;
+    Result result =
+        new Result(sequenceOf(key), row, fingerprint, SessionRows.sizeOf(key, row), held);
     window.results.add(result);
-    window.highest = sequenceOf(key);
-    heldBytes += result.heldBytes();
-    table.count(key, row, 1);
+    window.highest = result.sequence;
+    heldBytes += held;
+    table.countResult(sessionOf(key), result.storedBytes);
     maybeFlush();
   }
 
-  private void release(Result result) {
-    heldBytes -= result.heldBytes();
-    table.count(result.key, result.row, -1);
+  private void release(long session, Result result) {
+    heldBytes -= result.heldBytes;
+    table.countResult(session, -result.storedBytes);
   }
 
   /** The commands that are held here must not take the table's heap above its limit. */
@@ -173,8 +173,9 @@ final class RecentRows {
       heldBytes -= OVERHEAD;
       table.put(window.key, window.row);
       for (Result result : window.results) {
-        release(result);
-        table.put(result.key, result.fingerprint.fillIn(result.row));
+        release(session, result);
+        table.put(
+            SessionRows.resultKey(session, result.sequence), result.fingerprint.fillIn(result.row));
       }
     }
   }
