@@ -2,6 +2,7 @@
 package dev.balsa.examples.locks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.remote.RemoteClient;
@@ -12,6 +13,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -89,10 +91,12 @@ class ScriptTest {
 
     List<Long> tokens = tokens();
     assertThat(tokens).hasSize(5).isSorted().doesNotHaveDuplicates();
-    startCluster(port);
+    Run restarted = startCluster(port);
     Run tutorial = java(LockClient.class.getName(), endpoints);
     assertThat(tutorial.exitCode()).isZero();
     assertThat(tutorial.number("printing with token (\\d+)")).isGreaterThan(tokens.get(4));
+
+    tokensRiseAfterARecoveryThatLostTheHolder(restarted, port);
   }
 
   @Test
@@ -127,13 +131,11 @@ class ScriptTest {
     List<Run> waiters = List.of(runLocked(30, exclusive), runLocked(30, exclusive));
     Run members = admin("members");
     assertThat(members.exitCode()).isZero();
-    long leader =
-        cluster.number("member " + members.number("(\\d) +leader") + " is process (\\d+)");
     assertThat(tokens()).as("only the holder has started").hasSize(2);
 
     holder.process().destroyForcibly().waitFor();
     child.destroyForcibly();
-    assertThat(ProcessHandle.of(leader).orElseThrow().destroyForcibly()).isTrue();
+    kill(cluster, members.number("(\\d) +leader"));
 
     for (Run waiter : waiters) {
       assertThat(waiter.exitCode()).as(waiter.output()).isEqualTo(7);
@@ -151,6 +153,37 @@ class ScriptTest {
     assertThat(holder.exitCode()).isEqualTo(75);
     assertThat(holder.output()).contains("lost the lock, stopping the program");
     assertThat(isRunning(child)).isFalse();
+  }
+
+  private void tokensRiseAfterARecoveryThatLostTheHolder(Run cluster, int port) throws Exception {
+    try (var client =
+        RemoteClient.builder(endpoints).timeout(Duration.ofMinutes(2)).build(Locks.PROTOCOL)) {
+      kill(cluster, 1);
+      long lost = client.propose(new Locks.Acquire("lost", "job", 3600)).get().result();
+      kill(cluster, 2);
+      kill(cluster, 3);
+      Run survivor = locks("member", "data", "" + port, "1");
+      await("member 1", () -> survivor.output().contains(" serves "));
+
+      Run recovery = admin("recover");
+      assertThat(recovery.exitCode()).as(recovery.output()).isZero();
+
+      assertThatThrownBy(() -> client.propose(new Locks.Renew("lost")).get())
+          .hasMessageContaining("the lease has ended");
+      long next = client.propose(new Locks.Acquire("next", "job", 3600)).get().result();
+      client.propose(new Locks.Release("next")).get();
+      assertThat(runLocked(30, "true").exitCode()).isZero();
+      assertThat(List.of(tokens().get(4), lost, next, tokens().get(5)))
+          .isSorted()
+          .doesNotHaveDuplicates();
+    }
+  }
+
+  private static void kill(Run cluster, long member) throws Exception {
+    long pid = cluster.number("member " + member + " is process (\\d+)");
+    ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
+    assertThat(process.destroyForcibly()).isTrue();
+    await("the end of member " + member, () -> !isRunning(process));
   }
 
   private void assertRefused(String message, String... arguments) throws Exception {
@@ -197,7 +230,7 @@ class ScriptTest {
   }
 
   private Run admin(String command) throws IOException {
-    return java("dev.balsa.admin.AdminTool", "--endpoints", endpoints[0], command);
+    return java("dev.balsa.admin.AdminTool", "--endpoints", endpoints[0], "--yes", command);
   }
 
   private Run locks(String... arguments) throws IOException {
