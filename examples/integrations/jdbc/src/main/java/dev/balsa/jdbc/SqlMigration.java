@@ -89,14 +89,14 @@ final class SqlMigration implements AutoCloseable {
         run(migration.version(), statement);
       }
     }
-    if (sqlite != null) {
-      sqlite.checkForeignKeys();
-    }
     // SQLite computes a virtual column only when it is read, and each such read would fail.
     for (String query : generatedColumns()) {
       if (!oldColumns.contains(query)) {
         run(migrations.get(migrations.size() - 1).version(), database.parse(query));
       }
+    }
+    if (sqlite != null) {
+      sqlite.checkForeignKeys();
     }
   }
 
@@ -133,7 +133,9 @@ final class SqlMigration implements AutoCloseable {
       if (violation == null) {
         throw new SQLException(where + ": " + e.getMessage(), e);
       }
-      throw RejectedException.ofConstraint(violation.name(), violation.detail() + ", " + where);
+      throw RejectedException.ofConstraint(
+          violation.name(),
+          violation.detail().isEmpty() ? where : violation.detail() + ", " + where);
     }
   }
 

@@ -91,7 +91,7 @@ final class SqliteMigration implements AutoCloseable {
         "SELECT t.name, c.name FROM sqlite_master t, pragma_table_xinfo(t.name) c"
             + " WHERE t.type = 'table' AND t.rootpage > 0 AND c.hidden = 2 ORDER BY 1, 2",
         row ->
-            "SELECT count(%s) FROM %s"
+            "SELECT count(%s) AS generated_values FROM %s"
                 .formatted(SqlText.quote(row.getString(2)), SqlText.quote(row.getString(1))));
   }
 

@@ -24,8 +24,9 @@ public final class RefusedException extends RaftException {
   public static final String HALTED = "HALTED";
 
   /**
-   * The {@link #code} of a raise of the application version whose migration violates a constraint,
-   * or was skipped. With shards, only those that the message names are unchanged.
+   * The {@link #code} of a raise of the application version whose migration has a wrong statement,
+   * violates a constraint, or was skipped. With shards, only those that the message names are
+   * unchanged.
    */
   public static final String MIGRATION_REFUSED = "MIGRATION_REFUSED";
 

@@ -302,7 +302,8 @@ public final class TestMachine<C, R, M extends TypedMachine<C, R>> implements Au
    * migrations starts at its highest version; to test one on existing data, start the older code,
    * and {@linkplain #restart(Supplier) restart} with the newer.
    *
-   * @throws dev.balsa.raft.node.RefusedException if the rows violate a migration's constraint
+   * @throws dev.balsa.raft.node.RefusedException if a migration has a wrong statement, or the rows
+   *     violate it
    * @throws IllegalArgumentException if the machine does not support the version
    */
   public void raiseVersion(int version) {
