@@ -68,6 +68,13 @@
       <version>${jdbi.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- JDBI's classes have these annotations, and javac warns if it cannot find them. -->
+    <dependency>
+      <groupId>com.google.errorprone</groupId>
+      <artifactId>error_prone_annotations</artifactId>
+      <version>${error-prone.version}</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.mybatis</groupId>
       <artifactId>mybatis</artifactId>
@@ -108,6 +115,18 @@
   </dependencies>
 
   <build>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <configuration>
+            <!-- The subpackage is internal, and the jar has no module descriptor that says so. -->
+            <excludePackageNames>*.connection</excludePackageNames>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
     <plugins>
       <!-- Shares MachineContract as source: with a test jar, building this module would download RocksDB. -->
       <plugin>

@@ -109,7 +109,7 @@ record Schema(SqlDatabase database, List<String> steps, List<String> migrated) {
     sql.execute("CREATE TABLE IF NOT EXISTS balsa_schema (step INTEGER PRIMARY KEY, ddl VARCHAR)");
     for (int i = done; i < steps.size(); i++) {
       try {
-        sql.execute(steps.get(i));
+        sql.execute(SqlScripts.ofStep(database, steps.get(i)));
       } catch (SQLException e) {
         throw new SQLException(
             "schema step %s failed: %s: %s".formatted(i + 1, steps.get(i), e.getMessage()), e);

@@ -34,6 +34,11 @@ final class Sql implements AutoCloseable {
     T run(PreparedStatement statement) throws SQLException;
   }
 
+  /** Prepares its own statement, with options that a cached one lacks. */
+  interface UncachedExecution<T> extends Execution<T> {
+    PreparedStatement prepare(Connection connection, String text) throws SQLException;
+  }
+
   Sql(Connection connection) throws SQLException {
     this.connection = connection;
     connection.setAutoCommit(false);
@@ -95,8 +100,28 @@ final class Sql implements AutoCloseable {
     };
   }
 
+  /** As executeUpdate, but also for a statement with rows, which it counts. */
+  static int countChanges(PreparedStatement statement) throws SQLException {
+    if (!statement.execute()) {
+      return statement.getUpdateCount();
+    }
+    int count = 0;
+    try (ResultSet row = statement.getResultSet()) {
+      while (row.next()) {
+        count++;
+      }
+    }
+    return count;
+  }
+
   <T> T run(String text, @Nullable Object[] values, Execution<T> execution) throws SQLException {
     requireIntact();
+    if (execution instanceof UncachedExecution<T> uncached) {
+      try (PreparedStatement statement = uncached.prepare(connection, text)) {
+        bind(statement, text, values);
+        return execution.run(statement);
+      }
+    }
     PreparedStatement statement = idle.remove(text);
     if (statement == null) {
       statement = connection.prepareStatement(text);

@@ -116,6 +116,11 @@ final class SqlText {
     return value(i, Kind.STRING, Kind.STRING);
   }
 
+  /** SQLite takes a string where it expects a name, and the reverse. */
+  String nameOrString(int i) {
+    return name(i) + string(i);
+  }
+
   private String value(int i, Kind one, Kind other) {
     Token token = i >= 0 && i < size() ? tokens.get(i) : null;
     return token != null && (token.kind == one || token.kind == other) ? token.value : "";

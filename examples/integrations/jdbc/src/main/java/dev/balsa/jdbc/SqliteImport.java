@@ -105,7 +105,7 @@ record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
       Set<String> found = new TreeSet<>(sql.strings(PARTS));
       int done = 0;
       for (int step = 0; step < schema.steps().size(); step++) {
-        model.execute(schema.steps().get(step));
+        model.execute(SqlScripts.ofStep(schema.database(), schema.steps().get(step)));
         done = found.containsAll(model.strings(PARTS)) ? step + 1 : done;
       }
       schema.prefix(0).runFrom(0, sql);
@@ -124,8 +124,61 @@ record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
       if (!missing.isEmpty()) {
         throw new SQLException(mismatch(missing));
       }
+      checkTables(sql);
       sql.update("UPDATE balsa_state SET applied_index = 1");
       sql.commit();
+    }
+  }
+
+  /**
+   * Most programs leave SQLite's foreign keys off, and some register functions or modules. A
+   * command or migration would halt the group at what this finds, or every migration would be
+   * refused.
+   */
+  private void checkTables(Sql sql) throws SQLException {
+    List<String> tables = new ArrayList<>(schema.database().tables(sql));
+    tables.addAll(ShadowTables.lookalikes(sql));
+    for (String table : tables) {
+      List<String> parents;
+      try {
+        prepareWrites(sql, table);
+        parents = sql.strings("SELECT parent FROM pragma_foreign_key_check(?) LIMIT 1", table);
+      } catch (SQLException e) {
+        if (!Sqlite.isContentError(e)) {
+          throw e;
+        }
+        throw new SQLException(
+            "the table %s cannot be used with foreign keys on and SQLite's built-in functions: %s. In the file, give each foreign key a parent table with a unique index on its columns, or drop the table, key or trigger at fault"
+                .formatted(table, e.getMessage()),
+            e);
+      }
+      if (!parents.isEmpty()) {
+        throw new SQLException(
+            "the table %s has rows that violate its foreign key to %s; list them with PRAGMA foreign_key_check, and correct or delete them in the file"
+                .formatted(table, parents.get(0)));
+      }
+    }
+  }
+
+  /** That compiles the table's foreign keys and triggers. */
+  private static void prepareWrites(Sql sql, String table) throws SQLException {
+    String name = SqlText.quote(table);
+    List<String> assignments =
+        sql.query(
+            "SELECT name FROM pragma_table_info(?)",
+            row -> SqlText.quote(row.getString(1)) + " = NULL",
+            table);
+    boolean isVirtual =
+        !sql.strings("SELECT name FROM pragma_table_list(?) WHERE type = 'virtual'", table)
+            .isEmpty();
+    for (String write :
+        isVirtual // it may be read-only
+            ? List.<String>of()
+            : List.of(
+                "INSERT INTO " + name + " DEFAULT VALUES",
+                "UPDATE " + name + " SET " + String.join(", ", assignments),
+                "DELETE FROM " + name)) {
+      sql.connection().prepareStatement(write).close();
     }
   }
 

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams the rows that one read transaction sees, in an order that does not depend on the pages.
  *
- * @param omitsVirtualColumns whether it leaves out the generated columns that are not stored. One
- *     can fail for a row, which hides the rest of its table
+ * @param hasLevelFive whether it includes {@link ShadowTables#lookalikes}, and leaves out the
+ *     generated columns that are not stored. One can fail for a row, which hides the rest of its
+ *     table
  */
 @NullMarked
-record SqliteState(SqlDatabase database, Sql reader, boolean omitsVirtualColumns)
-    implements Snapshot {
+record SqliteState(SqlDatabase database, Sql reader, boolean hasLevelFive) implements Snapshot {
   @Override
   public void writeTo(OutputStream stream) throws IOException {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream, 1 << 16));
@@ -34,6 +34,9 @@ record SqliteState(SqlDatabase database, Sql reader, boolean omitsVirtualColumns
       Set<String> tables = new TreeSet<>(database.tables(reader));
       tables.addAll(
           reader.strings("SELECT name FROM sqlite_master WHERE name = 'sqlite_sequence'"));
+      if (hasLevelFive) {
+        tables.addAll(ShadowTables.lookalikes(reader));
+      }
       for (String table : tables) {
         if (!SqlDatabase.isInternal(table)) {
           writeBytes(table.getBytes(StandardCharsets.UTF_8), out);
@@ -86,7 +89,7 @@ record SqliteState(SqlDatabase database, Sql reader, boolean omitsVirtualColumns
   }
 
   private String columns(String table) throws SQLException {
-    if (!omitsVirtualColumns) {
+    if (!hasLevelFive) {
       return "*";
     }
     return String.join(

@@ -42,10 +42,20 @@ final class StepRules {
    */
   void check(int done, boolean isStrict) throws SQLException {
     List<SqlText> earlier = new ArrayList<>();
-    List<SqlText> old = schema.prefix(done).statements();
+    List<SqlText> old = new ArrayList<>();
     for (int step = 0; step < schema.steps().size(); step++) {
-      for (SqlText statement : schema.statementsOf(step)) {
-        String reason = dependsOnMember(statement, earlier);
+      List<SqlText> statements =
+          database.parse(SqlScripts.ofStep(database, schema.steps().get(step))).statements();
+      SqlText affected = SqlScripts.affectedByPragma(statements, earlier, /* runsActions= */ true);
+      for (SqlText statement : statements) {
+        String reason =
+            SqlScripts.isKeyPragma(database, statement)
+                ? null
+                : dependsOnMember(statement, earlier);
+        if (reason == null && statement.equals(affected)) {
+          reason =
+              "follows PRAGMA foreign_keys = OFF, but ON DELETE and ON UPDATE actions do run in a step; do that in a migration";
+        }
         if (reason == null && step >= done) {
           reason = dependsOnIndex(statement, old, earlier);
         }
@@ -59,8 +69,26 @@ final class StepRules {
           LOG.warn("schema step {} is not deterministic: it {}", step + 1, reason);
         }
         earlier.add(statement);
+        if (step < done) {
+          old.add(statement);
+        }
       }
     }
+  }
+
+  /** Removes what Balsa does anyway; see {@link SqlScripts#ofMigration}. */
+  List<Migration> withoutRedundantSql(List<Migration> migrations) {
+    List<SqlText> definitions = new ArrayList<>(schema.statements());
+    List<Migration> result = new ArrayList<>();
+    for (Migration migration : migrations) {
+      int version = migration.version();
+      List<String> texts =
+          SqlScripts.ofMigration(database, version, migration.statements(), definitions);
+      result.add(
+          texts.isEmpty() ? migration : Migration.sql(version, texts.toArray(String[]::new)));
+      texts.forEach(text -> definitions.addAll(database.parse(text).statements()));
+    }
+    return result;
   }
 
   /** Refuses a migration whose effect can differ between members. */
@@ -91,14 +119,16 @@ final class StepRules {
   private @Nullable String dependsOnConnection(SqlText statement) {
     if (!isData(statement)
         && !statement.isAny(0, "CREATE", "ALTER", "DROP", "COMMENT", "REINDEX")) {
-      return "is no DDL or write; the effect of PRAGMA, SET, ATTACH, ANALYZE or COMMIT depends on the connection or on when it runs, so remove it";
+      return "is no DDL or write; the effect of PRAGMA, SET, ATTACH, ANALYZE, VACUUM or an inner BEGIN or COMMIT depends on the connection or on when it runs, so remove it";
     }
     if (isTemporary(statement)) {
       return "creates a temporary or linked object, which is not replicated; use an ordinary table";
     }
     String input = database.localInput(statement);
     if (input != null) {
-      return "uses " + input + ", which can differ between members; put the value into the command";
+      return "uses "
+          + input
+          + ", which can differ between members; derive the value from the rows, or put it into a command";
     }
     if (isGenerated(statement, column -> column.containsAny("SELECT"))) {
       return "generates a column from other rows, so a restore would change it; write the column in the commands";

@@ -26,6 +26,9 @@ interface StrictMode extends AutoCloseable {
   /** Before a command or {@code onTime}, and after one was undone. */
   default void beginEntry(boolean isAfterUndo) {}
 
+  /** Called before the first statement, and after each raise of the group's feature level. */
+  default void onFeatureLevel(int level) throws SQLException {}
+
   /** Checks the constraints that the database would check only at the end of the batch. */
   default void checkDeferred() throws SQLException {}
 

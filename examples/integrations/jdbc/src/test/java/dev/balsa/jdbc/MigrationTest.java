@@ -451,7 +451,7 @@ class MigrationTest {
     for (String statement :
         Set.of(
             "UPDATE users SET email = random()",
-            "PRAGMA foreign_keys = OFF",
+            "PRAGMA recursive_triggers = ON",
             "DELETE FROM users; COMMIT",
             "CREATE TEMP TABLE copy AS SELECT * FROM users",
             "CREATE INDEX recent ON users (email) WHERE email > date('now')",

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Space, conversion, import and installation of SQLite's file. */
@@ -107,7 +108,7 @@ class SqliteFilesTest {
         .close();
     assertThat(vacuumMode(fileOf(name))).isZero();
     SqlDatabase sqlite = SqlDatabase.sqlite();
-    return Replica.hash(new SqliteState(sqlite, sqlite.connect(fileOf(name))));
+    return Replica.hash(new SqliteState(sqlite, sqlite.connect(fileOf(name)), false));
   }
 
   @Test
@@ -215,6 +216,87 @@ class SqliteFilesTest {
 
     replica.close();
     assertThatThrownBy(() -> imported(source, steps)).hasMessageContaining("holds other data");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ANALYZE", "VACUUM"})
+  void allDefinitionsOfAFileAreASchemaForItsImportAndForNewMembers(String last) throws Exception {
+    Path source =
+        application(
+            "CREATE TABLE notes_content (id INTEGER PRIMARY KEY AUTOINCREMENT, body TEXT UNIQUE)",
+            "CREATE VIRTUAL TABLE notes USING fts5(body, content = notes_content)",
+            "CREATE VIRTUAL TABLE words USING fts5vocab(notes, row)",
+            "CREATE TABLE old_content (body)",
+            "CREATE VIRTUAL TABLE old USING fts4(content=old_content)",
+            "CREATE VIRTUAL TABLE boxes USING rtree(id, low, high)",
+            "INSERT INTO notes_content VALUES (7, 'a'); DELETE FROM notes_content",
+            "ANALYZE");
+    plain(source, last).close();
+    String printed;
+    try (Sql file = new Sql(plain(source))) {
+      printed =
+          String.join(";\n", file.strings("SELECT sql FROM sqlite_master WHERE sql NOT NULL"));
+    }
+    assertThat(printed).contains("sqlite_sequence", "sqlite_stat1", "notes_data");
+
+    Replica replica = imported(source, printed);
+    replica.batch(replica.settings(true), Replica.Log.level(5));
+    assertThat(replica.select("INSERT INTO notes_content (body) VALUES ('b') RETURNING id"))
+        .isEqualTo("8");
+    Replica member = replica("b", printed).start();
+    member.install(replica.checkpointTo(directory.resolve("checkpoint")), replica.index);
+    assertThat(member.hash()).isEqualTo(replica.hash());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "CREATE TABLE bad (n REFERENCES notes (body))|foreign key mismatch",
+        "CREATE TABLE bad (n REFERENCES gone)|no such table: main.gone",
+        "CREATE TABLE bad (id PRIMARY KEY, n REFERENCES bad); INSERT INTO bad VALUES (1, 2)|PRAGMA foreign_key_check",
+        "CREATE TABLE bad (n); CREATE TRIGGER g AFTER UPDATE OF n ON bad BEGIN SELECT mine(); END|no such function: mine"
+      })
+  void anImportRefusesATableAtWhichTheGroupWouldHalt(String statements, String cause)
+      throws Exception {
+    Path source = application(NOTES, statements);
+    assertThatThrownBy(() -> imported(source, NOTES))
+        .hasMessageContainingAll("the table ", "bad", cause, "the file");
+    assertThat(directory.resolve("a")).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "notes_content|fts5(body, content = 'notes_content')",
+        "notes_content|fts4(body, content=notes_content)",
+        "notes_docsize|fts5(body, columnsize = 0)"
+      })
+  void aTableWithTheNameOfAShadowTableWorksFromLevelFive(String table, String module)
+      throws Exception {
+    String[] steps = {
+      "CREATE TABLE " + table + " (body TEXT UNIQUE, stars INTEGER)",
+      "CREATE VIRTUAL TABLE notes USING " + module,
+      "CREATE TRIGGER g AFTER INSERT ON "
+          + table
+          + " BEGIN INSERT INTO notes (rowid, body) VALUES (new.rowid, new.body); END"
+    };
+    String insert = "INSERT INTO " + table + " VALUES ('word', 1)";
+    Replica old = replica("old", steps).start();
+    old.batch(old.settings(true), Replica.Log.level(4));
+    assertThatThrownBy(() -> old.write(insert)).hasMessageContaining("no such table");
+
+    Replica replica = replica("a", steps).start();
+    replica.batch(replica.settings(true), Replica.Log.level(4), log.command(machine -> 0));
+    replica.batch(Replica.Log.level(5));
+    assertThat(replica.write(insert)).isEqualTo("1");
+    assertThat(replica.write(insert)).contains("duplicate key");
+    assertThat(replica.select("SELECT rowid FROM notes WHERE notes MATCH 'word'")).isEqualTo("1");
+    assertThat(replica.describeState()).contains(table + "|word|1");
+    String hash = replica.hash();
+    replica.write("UPDATE " + table + " SET stars = 2");
+    assertThat(replica.hash()).isNotEqualTo(hash);
   }
 
   @Test

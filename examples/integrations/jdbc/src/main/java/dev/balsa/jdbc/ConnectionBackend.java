@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc;
+
+import dev.balsa.jdbc.connection.Backend;
+import dev.balsa.jdbc.connection.Rows;
+import dev.balsa.raft.service.RejectedException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLDataException;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.SQLIntegrityConstraintViolationException;
+import java.sql.Statement;
+import java.util.Arrays;
+import java.util.concurrent.Callable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the statements of a machine's JDBC connection through {@link Statements}, as those of {@code
+ * update} and {@code query}, and reports their failures as JDBC does. Not thread-safe, but for
+ * {@link #requireCall}.
+ */
+@NullMarked
+final class ConnectionBackend implements Backend {
+  private static final int MAX_CAUSES = 32;
+  private static final Object[] NO_PARAMETERS = {};
+
+  private final SqlDatabase database;
+  private final BooleanSupplier isInCall;
+  private final Supplier<Statements> statements;
+  private boolean isUsedByCommand;
+
+  ConnectionBackend(
+      SqlDatabase database, BooleanSupplier isInCall, Supplier<Statements> statements) {
+    this.database = database;
+    this.isInCall = isInCall;
+    this.statements = statements;
+  }
+
+  /**
+   * Finds a rejection that a library has wrapped. In a command that has not used the connection, a
+   * wrapped one still halts the group, as it does in earlier releases.
+   */
+  <R> R runCommand(Callable<R> command) throws Exception {
+    isUsedByCommand = false;
+    try {
+      return command.call();
+    } catch (Exception e) {
+      Throwable cause = e;
+      for (int depth = 0; cause != null && depth < MAX_CAUSES; depth++) {
+        if (isUsedByCommand && cause instanceof RejectedException rejection) {
+          throw rejection;
+        }
+        isUsedByCommand |= cause instanceof SQLFeatureNotSupportedException; // needs no statement
+        cause = cause.getCause();
+      }
+      throw e;
+    }
+  }
+
+  @Override
+  public boolean isH2() {
+    return database.isH2();
+  }
+
+  @Override
+  public long requireCall() throws SQLException {
+    // Another thread would see half of a command, or write into one on this member alone.
+    if (!isInCall.getAsBoolean()) {
+      throw new SQLException(
+          "Balsa's connection works only in apply, onTime, nextDeadline and reads, on the thread that Balsa calls them on; propose a command, or read through RaftNode.read",
+          "08003");
+    }
+    isUsedByCommand = true;
+    return statements.get().currentIndex();
+  }
+
+  @Override
+  public Result execute(
+      String text, @Nullable Object[] parameters, @Nullable Object keys, int maxRows)
+      throws SQLException {
+    try {
+      statements.get().requireUsable(); // the first rejection is the command's result
+      Statements.Parsed statement = statements.get().parse(text);
+      Sql.Execution<Result> plain = prepared -> run(prepared, statement.isWrite(), maxRows);
+      if (keys == null || !statement.isWrite()) {
+        return statements.get().run(text, parameters, plain);
+      }
+      return isH2()
+          ? statements.get().run(text, parameters, new WithH2Keys(plain, keys))
+          : runWithSqliteKeys(statement, parameters, keys);
+    } catch (RejectedException | IllegalArgumentException | IllegalStateException e) {
+      throw asSqlException(e);
+    }
+  }
+
+  private static Result run(PreparedStatement statement, boolean isWrite, int maxRows)
+      throws SQLException {
+    if (!statement.execute()) {
+      return new Result(null, statement.getUpdateCount(), Rows.NONE);
+    }
+    Rows rows = Rows.read(statement.getResultSet(), maxRows);
+    return new Result(rows, isWrite ? rows.size() : -1, Rows.NONE);
+  }
+
+  private record WithH2Keys(Sql.Execution<Result> plain, Object keys)
+      implements Sql.UncachedExecution<Result> {
+    @Override
+    public PreparedStatement prepare(Connection connection, String text) throws SQLException {
+      if (keys instanceof String[] names) {
+        return connection.prepareStatement(text, names);
+      }
+      return keys instanceof int[] indexes
+          ? connection.prepareStatement(text, indexes)
+          : connection.prepareStatement(text, Statement.RETURN_GENERATED_KEYS);
+    }
+
+    @Override
+    public Result run(PreparedStatement statement) throws SQLException {
+      Result result = plain.run(statement);
+      Rows generated = Rows.read(statement.getGeneratedKeys(), Integer.MAX_VALUE);
+      return new Result(result.rows(), result.count(), generated);
+    }
+  }
+
+  /** The named columns of all rows; without names, the last rowid, as SQLite's driver gives. */
+  private Result runWithSqliteKeys(
+      Statements.Parsed parsed, @Nullable Object[] parameters, Object keys) throws SQLException {
+    SqlText statement = parsed.text();
+    String text = statement.source;
+    if (keys instanceof String[] names && names.length > 0 && !parsed.returnsChangedRows()) {
+      // SQLite would take an unknown name in double quotes for a string.
+      text =
+          Arrays.stream(names)
+              .map(name -> '`' + name.replace("`", "``") + '`')
+              .collect(Collectors.joining(", ", statement.statements().get(0) + " RETURNING ", ""));
+    }
+    Result result = execute(text, parameters, null, Integer.MAX_VALUE);
+    Rows generated = result.rows();
+    if (generated == null
+        && result.count() > 0
+        && statement.isAny(statement.writeAt(), "INSERT", "REPLACE")) {
+      generated = execute("SELECT last_insert_rowid()", NO_PARAMETERS, null, 1).rows();
+    }
+    return new Result(
+        parsed.returnsChangedRows() ? generated : null,
+        result.count(),
+        generated == null ? Rows.NONE : generated);
+  }
+
+  /** The driver converts it, so that a getter returns the same as in a row mapper. */
+  @Override
+  public @Nullable Object convert(Object value, Method getter, @Nullable Object[] arguments)
+      throws SQLException {
+    @Nullable Object[] converted = new Object[1];
+    try {
+      var unused =
+          statements
+              .get()
+              .sql
+              .query(
+                  "SELECT ? AS v",
+                  row -> {
+                    converted[0] = invoke(getter, GuardedRow.of(row, true, true), arguments);
+                    return true;
+                  },
+                  value);
+      return converted[0];
+    } catch (SQLException e) {
+      if (database.faultIn(e) != null) {
+        throw asSqlException(statements.get().stop("cannot convert a value", e));
+      }
+      // Libraries try one getter after another, so this rejects the command only if apply fails.
+      Violation violation = Violation.of(Violation.Kind.DATA, "invalid value", "");
+      throw new SQLDataException(e.getMessage(), "22000", violation.toRejection());
+    }
+  }
+
+  private static @Nullable Object invoke(Method getter, ResultSet row, @Nullable Object[] arguments)
+      throws SQLException {
+    try {
+      return getter.invoke(row, arguments);
+    } catch (InvocationTargetException | IllegalAccessException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof SQLException failure ? failure : new SQLException(e.getCause());
+    }
+  }
+
+  @Override
+  public SQLException refuse(String reason) {
+    try {
+      requireCall();
+      statements.get().requireUsable(); // the first rejection is the command's result
+      return asSqlException(statements.get().refuse(reason));
+    } catch (SQLException e) {
+      return e;
+    } catch (RejectedException | IllegalStateException e) {
+      return asSqlException(e);
+    }
+  }
+
+  @Override
+  public SQLException halt(String reason) {
+    SQLException failure = new SQLException(reason);
+    return statements.get().currentIndex() == 0
+        ? failure
+        : asSqlException(statements.get().stop("cannot bind a parameter", failure));
+  }
+
+  /** With the SQLSTATE by which libraries choose their own exception. */
+  private static SQLException asSqlException(RuntimeException failure) {
+    if (failure instanceof RejectedException rejection
+        && rejection.reason() == RejectedException.Reason.CONSTRAINT_VIOLATED) {
+      String state =
+          String.valueOf(failure.getMessage()).contains(": duplicate key in ") ? "23505" : "23000";
+      return new SQLIntegrityConstraintViolationException(failure.getMessage(), state, failure);
+    }
+    return new SQLException(failure.getMessage(), failure);
+  }
+}

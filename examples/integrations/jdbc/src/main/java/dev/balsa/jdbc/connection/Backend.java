@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc.connection;
+
+import java.lang.reflect.Method;
+import java.sql.SQLException;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/** What the JDBC objects of this package need from their machine. Not part of the API. */
+@NullMarked
+public interface Backend {
+  /**
+   * The outcome of one statement.
+   *
+   * @param rows null unless the statement returns rows
+   * @param count how many rows it has changed; -1 for a query
+   */
+  record Result(@Nullable Rows rows, int count, Rows keys) {}
+
+  /** False for SQLite. */
+  boolean isH2();
+
+  /**
+   * Returns the index of the entry that is being applied, or 0 in a read.
+   *
+   * @throws SQLException unless Balsa is calling the machine on this thread
+   */
+  long requireCall() throws SQLException;
+
+  /**
+   * Checks and runs one statement.
+   *
+   * @param keys the generated keys to return: null for none, the names or indexes of their columns,
+   *     or any other object for the database's choice
+   */
+  Result execute(String text, @Nullable Object[] parameters, @Nullable Object keys, int maxRows)
+      throws SQLException;
+
+  /** Calls a getter of ResultSet on a row that has this value in its only column, "v". */
+  @Nullable Object convert(Object value, Method getter, @Nullable Object[] arguments)
+      throws SQLException;
+
+  /** Returns the exception to throw. The command is rejected even if that is caught. */
+  SQLException refuse(String reason);
+
+  /** Returns the exception to throw. This member halts even if {@code apply} catches that. */
+  SQLException halt(String reason);
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.jdbc.connection;
+
+import java.lang.reflect.Method;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import javax.sql.DataSource;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A machine's Connection, with its DataSource and metadata. They have no state, so nothing that one
+ * call sets can affect a later one on some members only. Not part of the API.
+ */
+@NullMarked
+public final class MachineConnection {
+  private final Backend backend;
+  private final Connection connection = Proxies.of(Connection.class, this::onConnection);
+
+  /** Does not call the backend yet. */
+  public MachineConnection(Backend backend) {
+    this.backend = backend;
+  }
+
+  /** Always the same object. */
+  public Connection connection() {
+    return connection;
+  }
+
+  /** Creates a DataSource that returns {@link #connection}. */
+  public DataSource newDataSource() {
+    return Proxies.of(
+        DataSource.class,
+        (method, arguments) ->
+            switch (method.getName()) {
+              case "getConnection" -> connection;
+              case "getLoginTimeout" -> 0;
+              case "getLogWriter", "setLogWriter", "setLoginTimeout" -> null;
+              default -> throw Proxies.unsupported(method);
+            });
+  }
+
+  private @Nullable Object onConnection(Method method, Object[] arguments) throws SQLException {
+    String schema = backend.isH2() ? "PUBLIC" : null;
+    return switch (method.getName()) {
+      case "createStatement" ->
+          new MachineStatement(backend, connection, null, null).as(Statement.class);
+      case "prepareStatement" ->
+          new MachineStatement(
+                  backend, connection, (String) arguments[0], MachineStatement.keysIn(arguments))
+              .as(PreparedStatement.class);
+      // A caller that ignored a failed rollback would keep writes that it meant to undo.
+      case "commit", "rollback", "setSavepoint", "releaseSavepoint" ->
+          throw backend.refuse(
+              "Balsa's connection cannot %s, because each command is atomic already; remove the transaction, and throw a RejectedException to undo the command"
+                  .formatted(method.getName()));
+      case "setAutoCommit" -> requireNoChange(method, arguments[0].equals(false));
+      case "setSchema", "setCatalog" ->
+          requireNoChange(method, arguments[0] == null || arguments[0].equals(schema));
+      case "close",
+          "beginRequest",
+          "endRequest",
+          "setClientInfo",
+          "setHoldability",
+          "setNetworkTimeout",
+          "setReadOnly",
+          "setTransactionIsolation" ->
+          null;
+      case "getAutoCommit", "isClosed", "isReadOnly" -> false;
+      case "isValid" -> true;
+      case "getCatalog" -> null;
+      case "getSchema" -> schema;
+      case "getNetworkTimeout" -> 0;
+      case "getHoldability" -> ResultSet.CLOSE_CURSORS_AT_COMMIT;
+      case "getTransactionIsolation" -> Connection.TRANSACTION_SERIALIZABLE;
+      case "createBlob" -> SetterValues.newLargeObject(Blob.class);
+      case "createClob" -> SetterValues.newLargeObject(Clob.class);
+      case "nativeSQL" -> arguments[0];
+      case "getMetaData" -> Proxies.of(DatabaseMetaData.class, (asked, unused) -> metadata(asked));
+      default -> throw Proxies.unsupported(method);
+    };
+  }
+
+  private static @Nullable Object requireNoChange(Method setter, boolean changesNothing)
+      throws SQLException {
+    if (!changesNothing) {
+      throw Proxies.unsupported(setter);
+    }
+    return null;
+  }
+
+  /** The driver's own answers hold paths and versions, which differ between members. */
+  private Object metadata(Method method) throws SQLException {
+    // Spring's SimpleJdbcInsert would ignore the failure, and insert a row without its values.
+    if (method.getReturnType() == ResultSet.class) {
+      throw backend.refuse(
+          "Balsa's connection does not support DatabaseMetaData.%s, because the catalog can differ between members; name the tables and columns in the code"
+              .formatted(method.getName()));
+    }
+    boolean isH2 = backend.isH2();
+    return switch (method.getName()) {
+      case "getConnection" -> connection;
+      case "getURL" -> isH2 ? "jdbc:h2:balsa" : "jdbc:sqlite:balsa";
+      case "getDatabaseProductName" -> isH2 ? "H2" : "SQLite";
+      case "getDatabaseProductVersion" -> isH2 ? "2.0" : "3.0";
+      case "getDatabaseMajorVersion" -> isH2 ? 2 : 3;
+      case "getDriverName" -> "Balsa";
+      case "getDriverVersion" -> "1.0";
+      case "getDriverMajorVersion" -> 1;
+      case "getJDBCMajorVersion" -> 4;
+      case "getDatabaseMinorVersion", "getDriverMinorVersion", "getJDBCMinorVersion" -> 0;
+      case "getUserName" -> "";
+      case "getIdentifierQuoteString" -> "\"";
+      case "getDefaultTransactionIsolation" -> Connection.TRANSACTION_SERIALIZABLE;
+      case "storesUpperCaseIdentifiers" -> isH2;
+      case "storesMixedCaseIdentifiers" -> !isH2;
+      case "supportsBatchUpdates", "supportsGetGeneratedKeys" -> true;
+      case "isReadOnly",
+          "storesLowerCaseIdentifiers",
+          "supportsMultipleResultSets",
+          "supportsNamedParameters",
+          "supportsSavepoints",
+          "supportsStoredProcedures",
+          "supportsTransactions" ->
+          false;
+      default -> throw Proxies.unsupported(method);
+    };
+  }
+}
