@@ -1,0 +1,4 @@
+BEGIN;
+ALTER TABLE users ADD COLUMN id TEXT;
+UPDATE users SET id = printf('00000000-0000-8000-8000-%012x', rowid);
+COMMIT;
