@@ -26,20 +26,23 @@ final class Problems {
 
   private Problems() {}
 
-  /** The most urgent first. */
-  static List<Problem> of(Calls calls) throws InterruptedException {
+  /**
+   * The result of a diagnosis.
+   *
+   * @param problems the most urgent first
+   */
+  record Result(List<Problem> problems, int toleratedFailures) {}
+
+  static Result of(Calls calls) throws InterruptedException {
     Survey survey = calls.survey();
+    if (!survey.twins.isEmpty()) {
+      return new Result(List.of(twins(survey)), 0);
+    }
     List<Survey.Host> hosts = new ArrayList<>(survey.answered.values());
     for (Survey.Host other : survey.foreign) {
       // With one id on both sides these are two services, and neither may be called an accident.
       if (survey.answered.containsKey(other.report().getId()) || isOlder(other)) {
-        return List.of(
-            problem(
-                ProblemKind.TWO_FOUNDINGS,
-                List.of(survey.newest().getMainGroup()),
-                List.of(other.report().getId()),
-                other.address() + " may belong to another service",
-                Step.Action.CONNECT_HOSTS));
+        return new Result(List.of(twoServices(survey)), 0);
       }
       hosts.add(other);
     }
@@ -51,13 +54,35 @@ final class Problems {
     List<Problem> found =
         Diagnosis.of(reports, survey.silent().stream().map(MemberReport::getId).toList())
             .problems();
-    return found.isEmpty() ? votersWithoutLeader(survey) : found;
+    return new Result(
+        found.isEmpty() ? votersWithoutLeader(survey) : found,
+        Diagnosis.toleratedFailures(reports));
+  }
+
+  /** Either report may be the copy's, so no advice is based on them. */
+  private static Problem twins(Survey survey) {
+    return problem(
+        ProblemKind.SUPERSEDED_REPLICA,
+        List.of(survey.newest().getMainGroup()),
+        survey.twins.stream().map(host -> host.report().getId()).distinct().toList(),
+        "one member answers at " + survey.twins.stream().map(Survey.Host::address).toList(),
+        Step.Action.STOP_COPY);
+  }
+
+  private static Problem twoServices(Survey survey) {
+    String detail =
+        "the hosts at %s belong to another service than those at %s; check --endpoints"
+            .formatted(
+                survey.foreign.stream().map(Survey.Host::address).toList(),
+                survey.answered.values().stream().map(Survey.Host::address).toList());
+    List<Long> main = List.of(survey.newest().getMainGroup());
+    return problem(ProblemKind.TWO_FOUNDINGS, main, List.of(), detail, Step.Action.FIND_WRONG_DATA);
   }
 
   /** By group, the most urgent problem that keeps it from serving. */
   static Map<Long, Problem> outages(Calls calls) throws InterruptedException {
     Map<Long, Problem> outages = new HashMap<>();
-    for (Problem problem : of(calls)) {
+    for (Problem problem : of(calls).problems()) {
       if (OUTAGES.contains(problem.kind())) {
         problem.groups().forEach(group -> outages.putIfAbsent(group, problem));
       }

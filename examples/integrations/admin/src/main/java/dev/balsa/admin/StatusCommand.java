@@ -48,17 +48,20 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
           "hosts %s run an older release, and do not report their connections or the ends of their logs; run 'wal compare' before you force one"
               .formatted(older));
     }
-    List<Problem> problems = Problems.of(calls);
+    Problems.Result result = Problems.of(calls);
+    List<Problem> problems = result.problems();
     int status = problems.stream().mapToInt(StatusCommand::exitStatus).max().orElse(0);
     int hosts = survey.newest().getHostsCount();
     show(
-        "%s: %s of %s hosts answer, and run %s %s"
+        "%s: %s of %s hosts answer, and run %s %s; the service tolerates %s %s"
             .formatted(
                 problems.isEmpty() ? "healthy" : "not healthy",
                 hosts - survey.silent().size(),
                 hosts,
                 survey.replicas.size(),
-                survey.replicas.size() == 1 ? "group" : "groups"),
+                survey.replicas.size() == 1 ? "group" : "groups",
+                result.toleratedFailures(),
+                result.toleratedFailures() == 1 ? "failure" : "failures"),
         problems);
     return status;
   }
@@ -82,7 +85,8 @@ final class StatusCommand extends ReplicaCommands.Subcommand {
       line("%s (%s): %s".formatted(problem.name(), severity(problem), problem.summary()));
       line("  At risk: " + problem.risk());
       steps("Next:", problem.steps());
-      steps("Only if that is impossible:", problem.alternatives());
+      boolean isChoice = problem.next().action() == Step.Action.CHOOSE_HISTORY;
+      steps(isChoice ? "Then choose:" : "Only if that is impossible:", problem.alternatives());
     }
   }
 

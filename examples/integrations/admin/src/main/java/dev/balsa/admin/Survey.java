@@ -8,6 +8,7 @@ import dev.balsa.remote.proto.Target;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,6 +37,9 @@ final class Survey {
   /** The hosts of other foundings. */
   final List<Host> foreign = new ArrayList<>();
 
+  /** The processes that answer as a member that another process is too. */
+  final List<Host> twins = new ArrayList<>();
+
   /** Why an address gave no report. */
   private final Map<String, String> failures = new LinkedHashMap<>();
 
@@ -43,7 +47,7 @@ final class Survey {
   private final long filter;
   private boolean hasTimedOut;
 
-  /** The first that a host has reported, or 0. */
+  /** The one that most of the first hosts to answer have reported, or 0. */
   private long foundingId;
 
   /**
@@ -138,33 +142,42 @@ final class Survey {
                 + "); add its remote port to --endpoints");
       }
     }
+    List<Host> hosts = new ArrayList<>();
     for (var call : calls.entrySet()) {
       try {
-        HostReport report = call.getValue().get();
-        if (foundingId == 0) {
-          foundingId = report.getFoundingId();
-        }
-        // Host ids repeat between clusters, so a command could go to the wrong one.
-        if (report.getFoundingId() != 0 && report.getFoundingId() != foundingId) {
-          foreign.add(new Host(call.getKey(), report));
-          failures.put(
-              call.getKey(),
-              "it belongs to another cluster (founding id %016x, not %016x); check --endpoints and the client addresses"
-                  .formatted(report.getFoundingId(), foundingId));
-          continue;
-        }
-        answered.put(report.getId(), new Host(call.getKey(), report));
-        report
-            .getGroupsList()
-            .forEach(
-                group ->
-                    replicas
-                        .computeIfAbsent(group.getId(), id -> new TreeMap<>())
-                        .put(report.getId(), group));
+        hosts.add(new Host(call.getKey(), call.getValue().get()));
       } catch (ExecutionException e) {
         hasTimedOut |= Status.fromThrowable(e).getCode() == Status.Code.DEADLINE_EXCEEDED;
         failures.put(call.getKey(), String.valueOf(AdminException.of(e).getMessage()));
       }
+    }
+    if (foundingId == 0) {
+      // The first endpoint may be the one host with a wrong directory.
+      List<Long> ids =
+          hosts.stream().map(host -> host.report().getFoundingId()).filter(id -> id != 0).toList();
+      foundingId =
+          ids.stream().max(Comparator.comparing(id -> Collections.frequency(ids, id))).orElse(0L);
+    }
+    hosts.forEach(this::add);
+  }
+
+  private void add(Host host) {
+    HostReport report = host.report();
+    // Host ids repeat between clusters, so a command could go to the wrong one.
+    if (report.getFoundingId() != 0 && report.getFoundingId() != foundingId) {
+      foreign.add(host);
+      failures.put(
+          host.address(),
+          "it belongs to another cluster (founding id %016x, not %016x); check --endpoints and the client addresses"
+              .formatted(report.getFoundingId(), foundingId));
+      return;
+    }
+    Host other = answered.put(report.getId(), host);
+    if (other != null && other.report().getProcessId() != report.getProcessId()) {
+      twins.addAll(List.of(other, host));
+    }
+    for (GroupReport group : report.getGroupsList()) {
+      replicas.computeIfAbsent(group.getId(), id -> new TreeMap<>()).put(report.getId(), group);
     }
   }
 

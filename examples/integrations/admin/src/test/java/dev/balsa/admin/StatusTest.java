@@ -8,7 +8,6 @@ import dev.balsa.raft.node.OutcomeUnknownException;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.testkit.FreePorts;
-import dev.balsa.raft.wal.OfflineRecovery;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Authorizer.Action;
 import dev.balsa.remote.TestCluster;
@@ -63,7 +62,8 @@ class StatusTest {
     cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
     awaitProblems();
     assertThat(admin("status").exits(0).out())
-        .isEqualToIgnoringNewLines("healthy: 3 of 3 hosts answer, and run 1 group");
+        .isEqualToIgnoringNewLines(
+            "healthy: 3 of 3 hosts answer, and run 1 group; the service tolerates 1 failure");
 
     cluster.host(3).stop();
     awaitProblems("host-down");
@@ -74,56 +74,44 @@ class StatusTest {
     cluster.host(2).stop();
     awaitProblems("no-quorum");
     assertThat(admin("status").exits(7).out())
-        .containsSubsequence("start hosts 2 and 3", "are lost", "wal force-membership");
+        .containsSubsequence("start hosts 2 and 3", "are lost", "balsa-admin recover --endpoints");
 
     cluster.host(1).stop();
     assertThat(admin("status --json").exits(1).column("name")).containsExactly("host-unreachable");
   }
 
   @Test
-  void theAdviceToForceOneGroupKeepsTheWritesAndEndsHealthy() throws Exception {
+  void theAdviceToRecoverOneGroupKeepsTheWritesAndEndsHealthy() throws Exception {
     cluster.isPreset = true;
     cluster.start(directory, 3, false, server -> server.authorizer(Authorizer.ALLOW_ALL));
     TypedClient.of(Codec.LONG, cluster.host(1).node).proposeOnce("first", 5L).get();
     cluster.host(2).stop();
     cluster.host(3).stop();
     awaitProblems("no-quorum");
-    assertThat(admin("status").out())
-        .contains("'wal force-membership DIR' on host 1, start it, and start the others empty");
+    Invocation.of(commands(admin("status")).get(0) + " --yes").exits(0);
 
-    cluster.host(1).stop();
-    OfflineRecovery.of(directory.resolve("host1")).forceMembership();
-    cluster.restart(1);
     for (int id = 2; id <= 3; id++) {
       Files.move(directory.resolve("host" + id), directory.resolve("lost" + id));
       cluster.restart(id);
     }
-    for (int id = 2; id <= 3; id++) {
-      TestCluster.Host host = cluster.host(id);
-      for (String command : awaitCommands("status -e " + host.address)) {
-        String filled =
-            command
-                .replace("PEER_ADDRESS", host.peerAddress)
-                .replace("REMOTE_ADDRESS", host.address);
-        // A promotion is refused until the learner has caught up.
-        while (Invocation.of(filled).status() != 0) {
-          Thread.sleep(200);
-        }
-      }
-      TestCluster.await(() -> host.machine.total == 5);
+    awaitProblems("too-few-replicas");
+    for (Invocation status = admin("status").exits(6);
+        status.status() != 0;
+        status = admin("status")) {
+      // A promotion is refused until the learner has caught up.
+      commands(status).stream().filter(line -> line.startsWith("promote")).forEach(Invocation::of);
+      Thread.sleep(200);
     }
-    awaitProblems();
-    assertThat(cluster.host(1).node.status().membership().voters().size()).isEqualTo(3);
+    assertThat(admin("status").out()).contains("tolerates 1 failure");
+    TestCluster.await(
+        () -> cluster.host(2).machine.total == 5 && cluster.host(3).machine.total == 5);
   }
 
-  private List<String> awaitCommands(String status) throws InterruptedException {
-    String out = admin(status).out();
-    while (!out.contains("not-admitted") || out.contains("host-unreachable")) {
-      Thread.sleep(200);
-      out = admin(status).out();
-    }
+  private static List<String> commands(Invocation status) {
     String prefix = "    balsa-admin ";
-    return out.lines()
+    return status
+        .out()
+        .lines()
         .filter(line -> line.startsWith(prefix))
         .map(line -> line.substring(prefix.length()))
         .toList();
@@ -173,14 +161,27 @@ class StatusTest {
   }
 
   @Test
+  void namesBothProcessesOfOneMemberAndGivesNoOtherAdvice() throws Exception {
+    HostReport.Builder report = HostReport.newBuilder().setId(1).setMainGroup(1);
+    String one = serve(report.setProcessId(1).build());
+    String two = serve(report.setProcessId(2).build());
+    assertThat(Invocation.of("status -e " + one + "," + two).exits(7).out())
+        .contains("superseded-replica", one, two, "copied directory")
+        .doesNotContain("balsa-admin");
+  }
+
+  @Test
   void judgesAHostOfAnOlderReleaseByWhatItReports() throws Exception {
     GroupReport.Builder group =
         GroupReport.newBuilder().setId(1).setState("RUNNING").setLeader(1).setTerm(2).setCommit(9);
     group.addMembers(MemberReport.newBuilder().setId(1).setVoter(true));
 
     assertThat(statusOfOlderHost(group).exits(0).err()).contains("hosts [1] run an older release");
-    assertThat(statusOfOlderHost(group.clone().addProblems("disk full")).exits(6).column("name"))
-        .containsExactly("disk-full");
+    assertThat(statusOfOlderHost(group.clone().addProblems("disk full")).exits(7).column("name"))
+        .containsExactly("no-quorum", "disk-full");
+    assertThat(
+            statusOfOlderHost(group.clone().addProblems("snapshots fail")).exits(6).column("name"))
+        .containsExactly("disk-failing");
     assertThat(statusOfOlderHost(group.clone().setHaltedIndex(9)).exits(7).column("name"))
         .containsExactly("group-halted");
     assertThat(statusOfOlderHost(group.clone().setLeader(0)).exits(5).column("name"))
@@ -199,6 +200,11 @@ class StatusTest {
             .addAllHosts(group.getMembersList())
             .addGroups(group)
             .build();
+    return Invocation.of("status --json -e " + serve(report));
+  }
+
+  /** Returns the address of a host that answers with this report. */
+  private String serve(HostReport report) throws IOException {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(
@@ -212,6 +218,6 @@ class StatusTest {
             .build()
             .start();
     olderHosts.add(server);
-    return Invocation.of("status --json -e localhost:" + server.getPort());
+    return "localhost:" + server.getPort();
   }
 }

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What a host's copy of the catalog says beside its shards. Components may only be appended.
+ * What a host's copy of the catalog says beside its shards. Its components cannot change.
  *
  * @param chosenSizes the voters that the operator wants, by group, if fewer than three
  */

@@ -41,6 +41,15 @@ public record Diagnosis(List<Problem> problems) {
   }
 
   /**
+   * How many more hosts can fail, whichever they are, before some group loses its quorum.
+   *
+   * @param reports as for {@link #of}
+   */
+  public static int toleratedFailures(Collection<HostReport> reports) {
+    return new ServiceRules(reports).toleratedFailures();
+  }
+
+  /**
    * What one host can know by itself, as for its health details. It makes no claim about other
    * hosts, and where the remedy depends on them, the step is {@link Action#STATUS}.
    */
@@ -81,8 +90,7 @@ public record Diagnosis(List<Problem> problems) {
   }
 
   private static boolean isCriticalForCatalog(Problem problem) {
-    return problem.kind().severity() == ProblemKind.Severity.CRITICAL
-        && problem.groups().contains(Shards.CATALOG_GROUP);
+    return problem.isCritical() && problem.groups().contains(Shards.CATALOG_GROUP);
   }
 
   /** Whether nothing needs an operator. There may be problems that end by themselves. */

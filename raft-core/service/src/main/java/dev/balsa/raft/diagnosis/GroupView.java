@@ -2,12 +2,17 @@
 package dev.balsa.raft.diagnosis;
 
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_LEADER;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 
 import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import dev.balsa.raft.shard.Shards;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -19,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class GroupView {
   private static final int RECOVERY_FEATURE_LEVEL = 3;
+
+  /** Orders the replicas of one founding by how current their configurations are. */
+  static final Comparator<ReplicaReport> LATEST =
+      Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::last);
 
   /** The replicas that belong to the group now: placed, and not superseded by a recovery. */
   final List<ReplicaReport> current;
@@ -42,10 +51,7 @@ final class GroupView {
         all.stream()
             .filter(each -> (shard == null || shard.isOn(each.host())) && !isSuperseded(each))
             .toList();
-    this.latest =
-        current.stream()
-            .max(Comparator.comparing(ReplicaReport::leads).thenComparing(ReplicaReport::last))
-            .orElse(ReplicaReport.notRunning(id, 0, ""));
+    this.latest = current.stream().max(LATEST).orElse(ReplicaReport.notRunning(id, 0, ""));
     this.voters =
         latest.last().index() == 0 && shard != null
             ? shard.replicas()
@@ -78,6 +84,21 @@ final class GroupView {
         .orElse(null);
   }
 
+  @Nullable ReplicaReport replicaOn(long host) {
+    return furthest(each -> each.host() == host);
+  }
+
+  ReplicaDetails details(ReplicaReport replica) {
+    HostReport report = service.reports.get(replica.host());
+    return report == null
+        ? ReplicaDetails.NONE
+        : report.details.getOrDefault(id, ReplicaDetails.NONE);
+  }
+
+  boolean isOlderRelease(ReplicaReport running) {
+    return details(running).equals(ReplicaDetails.NONE);
+  }
+
   Step step(Action action, List<Long> hosts) {
     return new Step(action, List.of(id), hosts, 0, "");
   }
@@ -101,6 +122,21 @@ final class GroupView {
         .toList();
   }
 
+  /** The furthest live copy of each founding. Logs of different foundings cannot be ranked. */
+  List<Long> bestCopies(ShardReport row) {
+    Map<Founding, Long> best = new LinkedHashMap<>();
+    liveCopies(row).forEach(host -> best.putIfAbsent(foundingOn(host), host));
+    return List.copyOf(best.values());
+  }
+
+  private Founding foundingOn(long host) {
+    return service.copiesOf(id).stream()
+        .filter(copy -> copy.host() == host)
+        .map(OldCopy::founding)
+        .findAny()
+        .orElse(Founding.NONE);
+  }
+
   /** What is left if the missing replicas never return. */
   Step[] lastResorts() {
     ReplicaReport source = furthest(each -> each.hasState() || each.isOff());
@@ -108,38 +144,105 @@ final class GroupView {
       boolean mustBeNamed = source.haltedAt() != 0 || source.odd().contains(source.host());
       Step recover = recoverFrom(source);
       if (recover.action() == Action.RECOVER_FROM && !mustBeNamed) {
-        recover = step(Action.RECOVER, List.of());
+        recover = new Step(Action.RECOVER, recover.groups(), List.of(), 0, "");
       }
       return new Step[] {
-        recover.losing(
+        lastResort(
+            recover,
             "acknowledged writes that the furthest remaining replica lacks are lost; missing hosts must be stopped first")
       };
     }
     if (shard != null && !service.hasCatalogLeader) {
       return new Step[0]; // The catalog may not know where the shard is now.
     } else if (shard != null && !liveCopies(shard).isEmpty()) {
-      Step reinstate = step(Action.REINSTATE, liveCopies(shard).subList(0, 1));
-      return new Step[] {reinstate.losing("writes that this copy lacks are lost")};
+      return bestCopies(shard).stream()
+          .map(host -> step(Action.REINSTATE, List.of(host)))
+          .map(step -> lastResort(step, "acknowledged writes that this copy lacks are lost"))
+          .toArray(Step[]::new);
     }
     String loss = "all writes since the backup are lost";
-    return shard == null
-        ? new Step[] {step(Action.RESTORE_CLUSTER, List.of()).losing(loss)}
-        : new Step[] {
-          step(Action.RESTORE_SHARD, shard.replicas().stream().filter(service::isDown).toList())
-              .losing(loss),
-          step(Action.DELETE_SHARD, List.of()).losing("only without a backup: all its data is lost")
-        };
+    if (shard == null) {
+      return new Step[] {lastResort(step(Action.RESTORE_CLUSTER, List.of()), loss)};
+    }
+    List<Long> down = shard.replicas().stream().filter(service::isDown).toList();
+    return new Step[] {
+      lastResort(step(Action.RESTORE_SHARD, down), loss),
+      lastResort(
+          step(Action.DELETE_SHARD, List.of()), "only without a backup: all its data is lost")
+    };
+  }
+
+  /**
+   * A step that decides which data survives. It is withheld while a running host has not reported,
+   * because that one may have more. A recovery without a named source asks the hosts itself.
+   */
+  Step lastResort(Step step, String loss) {
+    List<Long> unreported =
+        Stream.of(members(), voters, shard == null ? List.<Long>of() : shard.copies())
+            .flatMap(Collection::stream)
+            .distinct()
+            .filter(this::isUnreported)
+            .toList();
+    return unreported.isEmpty() || step.action() == Action.RECOVER
+        ? step.losing(loss)
+        : step(Action.ASK_HOSTS, unreported);
+  }
+
+  private boolean isUnreported(long host) {
+    ReplicaReport replica = replicaOn(host);
+    return replica == null
+        ? !service.reports.containsKey(host) && !service.isDown(host)
+        : replica.isOff()
+            && !replica.has(REPLICA_FAILED)
+            && (shard == null || !shard.isIn(Phase.LOST));
   }
 
   Step recoverFrom(ReplicaReport source) {
-    Action action = Action.RECOVER_OWN_GROUP;
-    if ((source.level() < RECOVERY_FEATURE_LEVEL && !source.isOff())
-        || (!service.isSharded() && service.hasOneGroup())) {
-      action = Action.FORCE;
+    List<Long> host = List.of(source.host());
+    if (source.level() < RECOVERY_FEATURE_LEVEL && !source.isOff()) {
+      return step(Action.FORCE, host);
     } else if (shard != null || id == Shards.CATALOG_GROUP) {
-      action = Action.RECOVER_FROM;
+      return step(Action.RECOVER_FROM, host);
+    } else if (!service.hasOneGroup()) {
+      return step(Action.RECOVER_OWN_GROUP, host);
     }
-    return step(action, List.of(source.host()));
+    // The command needs a source that runs on its own log, in a release that accepts it.
+    return source.isOff() || !source.isIntact() || isOlderRelease(source)
+        ? step(Action.FORCE, host)
+        : new Step(Action.RECOVER_FROM, List.of(), host, 0, "");
+  }
+
+  /** How many of the voters that count can be spared; negative without a quorum. */
+  int spareVoters(Predicate<Long> counts) {
+    return Stream.of(latest.last().index() == 0 ? voters : latest.voters(), latest.outgoingVoters())
+        .filter(half -> !half.isEmpty())
+        .mapToInt(half -> (int) half.stream().filter(counts).count() - (half.size() / 2 + 1))
+        .min()
+        .orElse(0);
+  }
+
+  /** Whether this voter counts, or will without a recovery. */
+  boolean mayVote(long host) {
+    ReplicaReport replica = replicaOn(host);
+    if (replica == null) {
+      return !service.reports.containsKey(host) && !service.isDown(host);
+    }
+    return replica.isOff() ? !hasOtherDirectory(replica) : replica.isIntact() && !isEmptied(host);
+  }
+
+  boolean isEmptied(long host) {
+    ReplicaReport replica = replicaOn(host);
+    return replica == null
+        || replica.members().isEmpty()
+        || hasOtherDirectory(replica)
+        || (replica.last().index() == 0 && !replica.isIntact());
+  }
+
+  /** Whether the replica is known to run on another directory than the one that is the member. */
+  private boolean hasOtherDirectory(ReplicaReport replica) {
+    long own = replica.incarnation();
+    long bound = latest.members().getOrDefault(replica.host(), 0L);
+    return own != 0 && own != PartialReport.UNKNOWN_INCARNATION && bound != 0 && bound != own;
   }
 
   /** The members that have answered, but lack a connection that the group needs. */
@@ -157,7 +260,7 @@ final class GroupView {
   }
 
   /** True for a peer without a report, which is another problem. */
-  private boolean reaches(long host, long peer) {
+  boolean reaches(long host, long peer) {
     return !service.reports.containsKey(peer)
         || Objects.requireNonNull(service.reports.get(host)).connected.contains(peer);
   }

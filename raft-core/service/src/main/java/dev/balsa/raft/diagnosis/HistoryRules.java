@@ -4,10 +4,12 @@ package dev.balsa.raft.diagnosis;
 import static dev.balsa.raft.diagnosis.ProblemKind.STALE_DIRECTORY;
 import static dev.balsa.raft.diagnosis.ProblemKind.SUPERSEDED_REPLICA;
 import static dev.balsa.raft.diagnosis.ProblemKind.TWO_FOUNDINGS;
+import static dev.balsa.raft.diagnosis.ProblemKind.TWO_HISTORIES;
 
 import dev.balsa.raft.diagnosis.Step.Action;
-import dev.balsa.raft.model.Founding;
-import java.util.Comparator;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.shard.Shards;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
@@ -23,15 +25,19 @@ record HistoryRules(ServiceRules service, GroupView group) {
           && (group.isSuperseded(old) || (service.hasCatalogLeader && group.hasLeader()))) {
         List<Long> host = List.of(old.host());
         Step stop = group.step(Action.STOP_HOSTS, host);
-        if (service.hosts.contains(old.host())) {
+        Step connect = group.step(Action.CONNECT_HOSTS, host);
+        if (!service.hosts.contains(old.host())) {
+          group.add(SUPERSEDED_REPLICA, host, "", stop);
+        } else if (group.id != Shards.CATALOG_GROUP && group.members().contains(old.host())) {
+          // A member takes the current state at the first contact.
           group.add(
               SUPERSEDED_REPLICA,
               host,
-              "it stops at the first contact",
-              group.step(Action.CONNECT_HOSTS, host),
-              stop);
+              "",
+              stop,
+              connect.losing("writes that only this copy has are lost"));
         } else {
-          group.add(SUPERSEDED_REPLICA, host, "", stop);
+          group.add(SUPERSEDED_REPLICA, host, "it stops at the first contact", connect, stop);
         }
       }
     }
@@ -56,40 +62,95 @@ record HistoryRules(ServiceRules service, GroupView group) {
             kind,
             List.of(),
             witness.detail(kind),
-            group.step(Action.FIND_OTHER_SIDE, List.of(witness.host())));
+            group.step(Action.FIND_OTHER_SIDE, List.of(witness.host())),
+            withoutSuccessor());
       }
     }
   }
 
-  /** The catalog knows the real founding of a shard; otherwise the longer log probably has it. */
-  boolean findTwoFoundings() {
-    Founding recorded = group.shard == null ? Founding.NONE : group.shard.founding();
-    ReplicaReport real =
-        group.current.stream()
-            .filter(each -> !each.founding().isNone())
-            .max(
-                Comparator.comparing((ReplicaReport each) -> each.founding().equals(recorded))
-                    .thenComparing(each -> each.last().index()))
-            .orElse(group.latest);
-    List<Long> others =
-        group.hosts(each -> !each.founding().isNone() && !each.founding().equals(real.founding()));
-    String loss = "the writes of the founding on " + Step.named("host", others) + " are lost";
-    if (others.isEmpty()) {
-      return false;
-    } else if (group.current.stream()
-        .allMatch(
-            each -> each.founding().isNone() || each.founding().id() == real.founding().id())) {
-      group.add(
-          TWO_FOUNDINGS, others, "it was recovered twice", group.recoverFrom(real).losing(loss));
-    } else {
-      group.add(
-          TWO_FOUNDINGS,
-          others,
-          "confirm that with 'wal compare', and save its writes with 'wal export'",
-          group.step(Action.MOUNT_DATA, others),
-          group.step(Action.EMPTY_HOSTS, others).losing(loss));
+  /** What is left for fenced replicas if the recovered group never returns. */
+  private Step[] withoutSuccessor() {
+    List<Long> fenced = group.hosts(each -> group.details(each).isFenced());
+    Step reinstate = group.step(Action.REINSTATE_LOGS, fenced);
+    return fenced.isEmpty() || group.hasLeader()
+        ? new Step[0]
+        : new Step[] {group.lastResort(reinstate, "the writes since the recovery are lost")};
+  }
+
+  /** The old founding may have gone on, as when the recovered host was down for a while. */
+  boolean findTwoHistories() {
+    if (group.id == Shards.CATALOG_GROUP) {
+      return false; // The shards that it has missed are unexpected replicas.
     }
-    return true;
+    List<OldCopy> copies = new ArrayList<>();
+    if (group.shard != null) {
+      List<Long> live = group.liveCopies(group.shard);
+      service.copiesOf(group.id).stream()
+          .filter(copy -> live.contains(copy.host()))
+          .forEach(copies::add);
+    } else {
+      group.all.stream().filter(group::isSuperseded).forEach(each -> copies.add(each.asCopy()));
+    }
+    List<Long> ahead = withLaterWrites(copies);
+    if (!ahead.isEmpty()) {
+      addChoice(ahead);
+      return true;
+    }
+    // The recovery's plan has shown what the hosts that took part would lose.
+    List<Long> replaced =
+        withLaterWrites(
+            group.current.stream()
+                .filter(each -> group.details(group.latest).absentVoters().contains(each.host()))
+                .flatMap(each -> group.details(each).superseded().stream())
+                .toList());
+    if (!replaced.isEmpty()) {
+      Step forget = group.step(Action.FORGET_WRITES, replaced);
+      group.add(
+          TWO_HISTORIES,
+          replaced,
+          "these replicas have set their state aside, and taken the recovered one",
+          group.step(Action.REPEAT_WRITES, replaced),
+          forget.losing("writes that were not repeated are lost"));
+    }
+    return false;
+  }
+
+  /** The hosts of those copies that a recovery has left behind, and that may have more writes. */
+  private List<Long> withLaterWrites(List<OldCopy> copies) {
+    EntryId branch = group.details(group.latest).branch();
+    List<OldCopy> old =
+        copies.stream()
+            .filter(copy -> group.latest.founding().supersedes(copy.founding()))
+            .toList();
+    return old.stream()
+        .filter(
+            copy ->
+                copy.isComparableTo(branch)
+                    ? copy.hasCommandsAfter(branch)
+                    : 2 * old.stream().filter(each -> copy.voters().contains(each.host())).count()
+                        > copy.voters().size())
+        .map(OldCopy::host)
+        .toList();
+  }
+
+  /** Going back comes first, because it keeps the other side's files. */
+  private void addChoice(List<Long> old) {
+    String newLoss = "to go back: the writes since the recovery are lost";
+    String oldLoss = "to keep the recovered group: the writes that only this copy has are lost";
+    List<Step> choices = new ArrayList<>();
+    if (group.shard == null) {
+      choices.add(group.lastResort(group.step(Action.REINSTATE_LOGS, old), newLoss));
+      choices.add(group.step(Action.EMPTY_HOSTS, old).losing(oldLoss));
+    } else {
+      for (long host : group.bestCopies(group.shard)) {
+        if (old.contains(host)) {
+          choices.add(group.lastResort(group.step(Action.REINSTATE, List.of(host)), newLoss));
+        }
+      }
+      old.forEach(host -> choices.add(group.step(Action.DISCARD, List.of(host)).losing(oldLoss)));
+    }
+    Step choose = group.step(Action.CHOOSE_HISTORY, old);
+    group.add(TWO_HISTORIES, old, "", choose, choices.toArray(Step[]::new));
   }
 
   boolean findLostWrites() {
@@ -106,7 +167,7 @@ record HistoryRules(ServiceRules service, GroupView group) {
         stale,
         "",
         group.step(Action.MOUNT_DATA, stale),
-        group.recoverFrom(ahead).losing(loss));
+        group.lastResort(group.recoverFrom(ahead), loss));
     return true;
   }
 }

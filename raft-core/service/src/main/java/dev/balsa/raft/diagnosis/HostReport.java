@@ -35,6 +35,8 @@ public final class HostReport {
   private static final int MAX_INFLATED_BYTES = 64 << 20;
   private static final Codec<ReplicaReport> REPLICA = Codec.of(ReplicaReport.class);
   private static final Codec<ShardReport> SHARD = Codec.of(ShardReport.class);
+  private static final Codec<ReplicaDetails> DETAILS = Codec.of(ReplicaDetails.class);
+  private static final Codec<OldCopy> COPY = Codec.of(OldCopy.class);
   private static final Codec<CatalogReport> CATALOG = Codec.of(CatalogReport.class);
 
   private final long host;
@@ -46,17 +48,37 @@ public final class HostReport {
 
   final CatalogReport catalog;
 
+  /** By group; empty from older releases. */
+  final Map<Long, ReplicaDetails> details = new TreeMap<>();
+
+  /** The unexpected replicas that the catalog lists; empty from older releases. */
+  final List<OldCopy> copies;
+
+  /** A report as older releases make it. */
   HostReport(
       long host,
       Collection<ReplicaReport> replicas,
       List<ShardReport> shards,
       List<Long> connected,
       CatalogReport catalog) {
+    this(host, replicas, shards, connected, catalog, List.of(), List.of());
+  }
+
+  HostReport(
+      long host,
+      Collection<ReplicaReport> replicas,
+      List<ShardReport> shards,
+      List<Long> connected,
+      CatalogReport catalog,
+      Collection<ReplicaDetails> details,
+      List<OldCopy> copies) {
     this.host = host;
     this.replicas = List.copyOf(replicas);
     this.shards = shards;
     this.connected = connected;
     this.catalog = catalog;
+    details.forEach(each -> this.details.put(each.group(), each));
+    this.copies = copies;
   }
 
   private static List<Long> connected(Collection<ReplicaReport> replicas, LongPredicate reaches) {
@@ -72,7 +94,13 @@ public final class HostReport {
   public static HostReport of(RaftNode<?> node) {
     List<ReplicaReport> one = List.of(ReplicaReport.of(node, false));
     return new HostReport(
-        node.self().id(), one, List.of(), connected(one, node::isReachable), CatalogReport.NONE);
+        node.self().id(),
+        one,
+        List.of(),
+        connected(one, node::isReachable),
+        CatalogReport.NONE,
+        List.of(ReplicaDetails.of(node)),
+        List.of());
   }
 
   /** The report of a host without {@link Shards}. */
@@ -89,7 +117,8 @@ public final class HostReport {
       // Listing groups is optional for a log engine.
     }
     List<Long> peers = connected(replicas.values(), host::isReachable);
-    return new HostReport(self, replicas.values(), List.of(), peers, CatalogReport.NONE);
+    return new HostReport(
+        self, replicas.values(), List.of(), peers, CatalogReport.NONE, detailsOf(host), List.of());
   }
 
   /** The report of a host with shards, with its copy of the catalog. */
@@ -110,7 +139,17 @@ public final class HostReport {
     List<ShardReport> rows = view.rows().stream().map(ShardReport::of).toList();
     List<Long> peers = connected(replicas.values(), view.host()::isReachable);
     CatalogReport catalog = new CatalogReport(view.draining(), view.chosenSizes());
-    return new HostReport(self, replicas.values(), rows, peers, catalog);
+    List<OldCopy> copies =
+        view.rows().stream().flatMap(row -> row.kept().stream()).map(OldCopy::of).toList();
+    return new HostReport(
+        self, replicas.values(), rows, peers, catalog, detailsOf(view.host()), copies);
+  }
+
+  private static List<ReplicaDetails> detailsOf(RaftHost host) {
+    return host.runningGroups().stream()
+        .flatMap(id -> host.find(id).stream())
+        .map(ReplicaDetails::of)
+        .toList();
   }
 
   private static Map<Long, ReplicaReport> running(RaftHost host, boolean hasShards) {
@@ -140,6 +179,8 @@ public final class HostReport {
       write(out, SHARD, shards);
       write(out, Codec.LONG, connected);
       write(out, CATALOG, List.of(catalog));
+      write(out, DETAILS, List.copyOf(details.values()));
+      write(out, COPY, copies);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -152,8 +193,8 @@ public final class HostReport {
   }
 
   /**
-   * Reads what {@link #encode} wrote, and ignores the fields and findings that a later release has
-   * added.
+   * Reads what {@link #encode} wrote, and ignores the sections and findings that a later release
+   * has added.
    *
    * @throws IOException if the bytes are malformed or too many
    */
@@ -165,7 +206,9 @@ public final class HostReport {
           read(in, REPLICA),
           read(in, SHARD),
           read(in, Codec.LONG),
-          read(in, CATALOG).get(0));
+          read(in, CATALOG).get(0),
+          in.available() > 0 ? read(in, DETAILS) : List.of(),
+          in.available() > 0 ? read(in, COPY) : List.of());
     } catch (RuntimeException e) {
       throw new IOException("malformed host report: " + e, e);
     }

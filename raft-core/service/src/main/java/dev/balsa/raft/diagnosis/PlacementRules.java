@@ -5,7 +5,9 @@ import static dev.balsa.raft.diagnosis.ProblemKind.MEMBER_REMOVED;
 import static dev.balsa.raft.diagnosis.ProblemKind.MIGRATION_REFUSED;
 import static dev.balsa.raft.diagnosis.ProblemKind.MOVE_STUCK;
 import static dev.balsa.raft.diagnosis.ProblemKind.NOT_ADMITTED;
+import static dev.balsa.raft.diagnosis.ProblemKind.REPAIRING;
 import static dev.balsa.raft.diagnosis.ProblemKind.TOO_FEW_REPLICAS;
+import static dev.balsa.raft.diagnosis.ProblemKind.TWO_FOUNDINGS;
 import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
 
 import dev.balsa.raft.diagnosis.Step.Action;
@@ -35,13 +37,8 @@ record PlacementRules(ServiceRules service, GroupView group) {
         continue;
       }
       if (each.last().index() == 0) {
-        // Without the promotion, a forced group would count as healthy with its one voter.
-        List<Action> actions =
-            group.id == Shards.CATALOG_GROUP
-                ? List.of(Action.ADD)
-                : List.of(Action.ADD_LEARNER, Action.PROMOTE);
-        List<Step> steps = actions.stream().map(action -> group.step(action, host)).toList();
-        service.found.add(new Problem(NOT_ADMITTED, List.of(group.id), host, "", steps, List.of()));
+        Action add = group.id == Shards.CATALOG_GROUP ? Action.ADD : Action.ADD_LEARNER;
+        group.add(NOT_ADMITTED, host, "", group.step(add, host));
       } else if (!service.hosts.contains(each.host())) {
         group.add(MEMBER_REMOVED, host, "", group.step(Action.STOP_HOSTS, host));
       }
@@ -60,10 +57,47 @@ record PlacementRules(ServiceRules service, GroupView group) {
         && Founding.generationOf(group.latest.founding().index()) > 0
         && wanted.size() > group.voters.size()) {
       String detail =
-          "to keep a smaller size, resize to that"
+          "since a recovery; to keep a smaller size, resize to that"
               + (group.latest.level() < CHOSEN_SIZE_LEVEL ? " after 'raise-level'" : "");
       group.add(TOO_FEW_REPLICAS, group.voters, detail, group.step(Action.RESIZE, wanted));
     }
+  }
+
+  /** Without shards, only the operator promotes a learner. */
+  void findUnpromotedLearners() {
+    List<Long> absent = group.details(group.latest).absentVoters();
+    List<ReplicaReport> learners =
+        group.current.stream()
+            .filter(
+                each ->
+                    group.members().contains(each.host()) && !group.voters.contains(each.host()))
+            .sorted(
+                Comparator.comparing((ReplicaReport each) -> !absent.contains(each.host()))
+                    .thenComparing(each -> !isPromotable(each)))
+            .toList();
+    int voters = group.voters.size();
+    for (ReplicaReport learner : learners) {
+      List<Long> host = List.of(learner.host());
+      if (voters++ >= WANTED_VOTERS && !absent.contains(learner.host())) {
+        return;
+      } else if (isPromotable(learner)) {
+        group.add(
+            TOO_FEW_REPLICAS,
+            group.voters,
+            "a learner has caught up",
+            group.step(Action.PROMOTE, host));
+      } else {
+        group.add(REPAIRING, host, "a learner is catching up", group.step(Action.WAIT, host));
+      }
+    }
+  }
+
+  /** Logs cannot be compared while they grow, but this one has the entry that added it. */
+  private boolean isPromotable(ReplicaReport learner) {
+    return learner.findings().isEmpty()
+        && learner.hasState()
+        && learner.members().equals(group.latest.members())
+        && !group.details(group.latest).promoting().contains(learner.host());
   }
 
   /** A drain needs a target for each replica; a shard without one has to shrink first. */
@@ -120,21 +154,40 @@ record PlacementRules(ServiceRules service, GroupView group) {
     if (!service.hasCatalogLeader) {
       return;
     }
-    for (long each : group.liveCopies(row)) {
-      List<Long> host = List.of(each);
-      Step discard =
-          group.step(Action.DISCARD, host).losing("writes that only this copy has are lost");
-      if (row.phase().isEmpty()) {
-        group.add(
-            UNEXPECTED_REPLICA,
-            host,
-            "the catalog lacks the shard",
-            group.step(Action.REINSTATE, host),
-            discard);
-        return; // Its fellow members are reinstated with it.
-      }
-      group.add(UNEXPECTED_REPLICA, host, "", discard);
+    List<Long> best = group.bestCopies(row);
+    if (row.phase().isEmpty() && !best.isEmpty()) {
+      findMissedShard(best);
+    } else {
+      group
+          .liveCopies(row)
+          .forEach(host -> group.add(UNEXPECTED_REPLICA, List.of(host), "", discard(host)));
     }
+  }
+
+  /** The fellow members of a copy are reinstated with it. */
+  private void findMissedShard(List<Long> copies) {
+    String detail = "the catalog lacks the shard";
+    if (copies.size() == 1) {
+      group.add(
+          UNEXPECTED_REPLICA,
+          copies,
+          detail,
+          group.step(Action.REINSTATE, copies),
+          discard(copies.get(0)));
+      return;
+    }
+    Step[] choices =
+        copies.stream()
+            .map(host -> group.step(Action.REINSTATE, List.of(host)))
+            .map(step -> group.lastResort(step, "the writes of the other copies are lost"))
+            .toArray(Step[]::new);
+    group.add(TWO_FOUNDINGS, copies, detail, group.step(Action.CHOOSE_HISTORY, copies), choices);
+  }
+
+  private Step discard(long host) {
+    return group
+        .step(Action.DISCARD, List.of(host))
+        .losing("writes that only this copy has are lost");
   }
 
   /** These hosts, and up to this size others that answer. Different groups get different ones. */

@@ -20,7 +20,8 @@ import org.jspecify.annotations.NullMarked;
  * @param detail one line about the first group; may be empty
  * @param steps what to do, in order; never empty. They lose data only if nothing else helps
  * @param alternatives what to do if the steps are impossible or do not help, as when the hosts or
- *     their directories are gone for good; may be empty
+ *     their directories are gone for good; may be empty. After {@link Action#CHOOSE_HISTORY}, the
+ *     choices
  */
 @NullMarked
 public record Problem(
@@ -65,8 +66,16 @@ public record Problem(
     return steps.get(0);
   }
 
-  /** Joins problems of one kind. */
-  static Problem merge(List<Problem> all) {
+  boolean isCritical() {
+    return kind.severity() == ProblemKind.Severity.CRITICAL;
+  }
+
+  /** Joins problems of one kind. Those whose next step loses nothing come first. */
+  static Problem merge(List<Problem> problems) {
+    List<Problem> all =
+        problems.stream()
+            .sorted(Comparator.comparing(each -> !each.next().loss().isEmpty()))
+            .toList();
     return new Problem(
         all.get(0).kind,
         concat(all, Problem::groups),
@@ -82,9 +91,9 @@ public record Problem(
     for (Step step : steps) {
       boolean isJoint =
           step.action().compareTo(Action.FORCE) < 0 || step.action() == Action.RECOVER;
-      alike
-          .computeIfAbsent(isJoint ? step.action() : step.text(), key -> new ArrayList<>())
-          .add(step);
+      // Joined with a harmless step, a loss would go unnamed.
+      Object key = List.of(isJoint ? step.action() : step.text(), step.loss().isEmpty());
+      alike.computeIfAbsent(key, any -> new ArrayList<>()).add(step);
     }
     return alike.values().stream()
         .map(

@@ -15,7 +15,11 @@ public enum ProblemKind {
   SUPERSEDED_REPLICA(
       "%2$s: an old copy still runs on %1$s",
       "What the old copy acknowledges is not in the real group."),
-  /** Too few voters run. */
+  /** Replicas that a recovery has left behind hold writes that the recovered group lacks. */
+  TWO_HISTORIES(
+      "%2$s: writes that the recovered group lacks are kept on %1$s",
+      "They may have been acknowledged, and are not served. Keep all directories."),
+  /** Too few voters run, reach each other, or can write. */
   NO_QUORUM("%2$s: no quorum without %1$s", "Requests fail. Nothing is lost yet."),
   /** Too few voters have their data, because hosts have started on empty directories. */
   EMPTIED_HOSTS(
@@ -60,8 +64,8 @@ public enum ProblemKind {
   /** A host stores a replica that the catalog does not expect. */
   UNEXPECTED_REPLICA(
       "%2$s: an unexpected replica is kept on %1$s", "It may hold writes that the shard lacks."),
-  /** A recovery has left a group with fewer voters than three, or than the operator chose. */
-  TOO_FEW_REPLICAS("%2$s: only on %1$s since a recovery", "One lost disk may lose writes."),
+  /** A group could have three voters, or those that it had before a recovery, and has fewer. */
+  TOO_FEW_REPLICAS("%2$s: too few voters, only %1$s", "One lost disk may lose writes."),
   /** A group has the voters that it needs, and is electing a leader. */
   NO_LEADER("%2$s: no leader is known on %1$s", "Requests wait."),
   /** A replica is getting its data from its peers. */
@@ -93,11 +97,6 @@ public enum ProblemKind {
       return Severity.CRITICAL;
     }
     return compareTo(NO_LEADER) < 0 ? Severity.WARNING : Severity.NOTICE;
-  }
-
-  /** Whether a host's message ends with a reference to this section of the runbook. */
-  boolean isNamedIn(String message) {
-    return message.contains(" (" + this + ": ");
   }
 
   /** The stable name, such as {@code no-quorum}. */

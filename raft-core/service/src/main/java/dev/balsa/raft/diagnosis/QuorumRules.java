@@ -2,18 +2,14 @@
 package dev.balsa.raft.diagnosis;
 
 import static dev.balsa.raft.diagnosis.ProblemKind.EMPTIED_HOSTS;
-import static dev.balsa.raft.diagnosis.ProblemKind.NO_LEADER;
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_QUORUM;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPAIR_BLOCKED;
-import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
 import static dev.balsa.raft.diagnosis.ProblemKind.SHARD_LOST;
 import static dev.balsa.raft.diagnosis.ProblemKind.UNEXPECTED_REPLICA;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.shard.ShardInfo.Phase;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** Finds out whether one group lacks the voters or the data to serve. */
@@ -25,21 +21,9 @@ record QuorumRules(ServiceRules service, GroupView group) {
     } else if (!service.hasCatalogLeader) {
       return true;
     }
-    List<Long> copy = group.liveCopies(group.shard).stream().limit(1).toList();
-    if (copy.isEmpty()) {
-      group.add(
-          SHARD_LOST,
-          group.shard.replicas(),
-          "",
-          group.step(Action.MOUNT_DATA, group.shard.replicas()),
-          group.lastResorts());
-    } else {
-      group.add(
-          SHARD_LOST,
-          group.shard.replicas(),
-          "another host has kept a copy",
-          group.step(Action.REINSTATE, copy));
-    }
+    List<Long> hosts = group.shard.replicas();
+    String detail = group.liveCopies(group.shard).isEmpty() ? "" : "another host has kept a copy";
+    group.add(SHARD_LOST, hosts, detail, group.step(Action.MOUNT_DATA, hosts), group.lastResorts());
     return true;
   }
 
@@ -54,13 +38,13 @@ record QuorumRules(ServiceRules service, GroupView group) {
           group.step(Action.MOUNT_DATA, joiners),
           group.lastResorts());
       return true;
-    } else if (group.voters.isEmpty() || hasQuorum(this::mayVote)) {
+    } else if (group.voters.isEmpty() || group.spareVoters(group::mayVote) >= 0) {
       return false;
     }
     List<Long> down = group.voters.stream().filter(service::isDown).toList();
     List<Long> emptied =
         group.voters.stream()
-            .filter(host -> !down.contains(host) && !mayVote(host) && isEmptied(host))
+            .filter(host -> !down.contains(host) && !group.mayVote(host) && group.isEmptied(host))
             .toList();
     ReplicaReport blocked = group.furthest(each -> each.has(REPAIR_BLOCKED));
     if (!down.isEmpty()) {
@@ -89,43 +73,5 @@ record QuorumRules(ServiceRules service, GroupView group) {
       return false;
     }
     return true;
-  }
-
-  void findElection() {
-    if (!group.hasLeader() && group.hosts(each -> each.has(REPLICA_FAILED)).isEmpty()) {
-      Step connect = group.step(Action.CONNECT_HOSTS, group.voters);
-      group.add(NO_LEADER, group.voters, "", group.step(Action.WAIT, List.of()), connect);
-    }
-  }
-
-  private boolean hasQuorum(Predicate<Long> counts) {
-    return Stream.of(
-            group.latest.last().index() == 0 ? group.voters : group.latest.voters(),
-            group.latest.outgoingVoters())
-        .allMatch(half -> half.isEmpty() || 2 * half.stream().filter(counts).count() > half.size());
-  }
-
-  /** Whether this voter counts, or will without a recovery. */
-  private boolean mayVote(long host) {
-    ReplicaReport replica = group.furthest(each -> each.host() == host);
-    if (replica == null) {
-      return !service.reports.containsKey(host) && !service.isDown(host);
-    }
-    return replica.isOff() ? !hasOtherDirectory(replica) : replica.isIntact() && !isEmptied(host);
-  }
-
-  private boolean isEmptied(long host) {
-    ReplicaReport replica = group.furthest(each -> each.host() == host);
-    return replica == null
-        || replica.members().isEmpty()
-        || hasOtherDirectory(replica)
-        || (replica.last().index() == 0 && !replica.isIntact());
-  }
-
-  /** Whether the replica is known to run on another directory than the one that is the member. */
-  private boolean hasOtherDirectory(ReplicaReport replica) {
-    long own = replica.incarnation();
-    long bound = group.latest.members().getOrDefault(replica.host(), 0L);
-    return own != 0 && own != PartialReport.UNKNOWN_INCARNATION && bound != 0 && bound != own;
   }
 }

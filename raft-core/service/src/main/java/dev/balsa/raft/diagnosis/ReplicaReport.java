@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What a host knows of its replica of one group. Components may only be appended.
+ * What a host knows of its replica of one group. Its components cannot change.
  *
  * @param founding none until it is committed
  * @param members their incarnations by id; 0 if not bound
@@ -113,9 +113,9 @@ record ReplicaReport(
     NodeState state = node.state();
     HaltedEntry halt = node.haltedEntry().orElse(null);
     String conflict = status.foundingConflict();
-    boolean isRecovered = ProblemKind.SUPERSEDED_REPLICA.isNamedIn(conflict);
-    found.add(ProblemKind.SUPERSEDED_REPLICA, isRecovered, withoutAdvice(conflict));
-    found.add(ProblemKind.TWO_FOUNDINGS, !isRecovered && !conflict.isEmpty(), "");
+    List<String> problems = node.problems();
+    found.addIfIn(problems, ProblemKind.SUPERSEDED_REPLICA, withoutAdvice(conflict));
+    found.addIfIn(problems, ProblemKind.TWO_FOUNDINGS, "");
     found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
     if (state == NodeState.FAILED && halt != null) {
       // The command and the exception may show clients' data, so they are left out.
@@ -141,14 +141,13 @@ record ReplicaReport(
     // A move removes and stops a shard's replica in ordinary work.
     found.add(ProblemKind.MEMBER_REMOVED, state == NodeState.REMOVED && !isShard, "");
     if (state == NodeState.FAILED && halt == null) {
-      String cause = node.terminated().handle((none, why) -> String.valueOf(why)).getNow("");
       found.add(ProblemKind.REPLICA_FAILED, true, "");
       // It may hold the only copy of acknowledged writes, so it must not be told to replace itself.
-      found.add(ProblemKind.STALE_DIRECTORY, ProblemKind.STALE_DIRECTORY.isNamedIn(cause), "");
+      found.addIfIn(problems, ProblemKind.STALE_DIRECTORY, "");
     }
     for (RepairStatus repair : node.repairs()) {
       boolean isBlocked = repair.phase() == RepairStatus.Phase.BLOCKED;
-      boolean hasMore = ProblemKind.STALE_DIRECTORY.isNamedIn(repair.description());
+      boolean hasMore = repair.problem().equals(ProblemKind.STALE_DIRECTORY.toString());
       String finding = withoutAdvice(repair.description());
       found.add(ProblemKind.STALE_DIRECTORY, isBlocked && hasMore, "");
       found.add(ProblemKind.REPAIR_BLOCKED, isBlocked && !hasMore, finding);
@@ -168,6 +167,10 @@ record ReplicaReport(
         byName.put(kind.toString(), line(detail));
       }
     }
+
+    void addIfIn(List<String> problems, ProblemKind kind, String detail) {
+      add(kind, problems.contains(kind.toString()), detail);
+    }
   }
 
   /** One bounded line that any codec can write. */
@@ -182,6 +185,10 @@ record ReplicaReport(
 
   String detail(ProblemKind kind) {
     return findings.getOrDefault(kind.toString(), "");
+  }
+
+  OldCopy asCopy() {
+    return new OldCopy(group, host, founding, last, voters);
   }
 
   /** Whether it is starting or has failed, so that its log may well be intact. */

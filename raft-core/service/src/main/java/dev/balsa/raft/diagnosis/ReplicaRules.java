@@ -55,9 +55,17 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     }
     List<Long> on = halted.stream().map(ReplicaReport::host).toList();
     List<Long> without = group.members().stream().filter(service::isDown).sorted().toList();
-    String loss = "the command at index " + index + " never takes effect";
-    Step skip = new Step(Action.SKIP, List.of(group.id), without, index, loss);
-    group.add(GROUP_HALTED, on, "at index " + index, group.step(Action.DEPLOY_FIX, on), skip);
+    Step skip = new Step(Action.SKIP, List.of(group.id), without, index, "");
+    String detail = "at index " + index;
+    if (halted.stream()
+        .anyMatch(each -> each.haltedAt() == index && group.details(each).hasSqlFailed())) {
+      // New code cannot help, because the log holds the SQL. The skip only refuses the raise.
+      group.add(
+          GROUP_HALTED, on, detail + ", a migration; skip it, then deploy a corrected one", skip);
+    } else {
+      String loss = "the command at index " + index + " never takes effect";
+      group.add(GROUP_HALTED, on, detail, group.step(Action.DEPLOY_FIX, on), skip.losing(loss));
+    }
     return true;
   }
 
@@ -80,7 +88,7 @@ record ReplicaRules(ServiceRules service, GroupView group) {
                 : group.step(Action.EMPTY_HOSTS, host);
         String loss = "writes that only host " + each.host() + " has are lost";
         Step[] otherwise =
-            group.hasLeader() ? new Step[] {giveUp.losing(loss)} : group.lastResorts();
+            group.hasLeader() ? new Step[] {group.lastResort(giveUp, loss)} : group.lastResorts();
         group.add(
             REPAIR_BLOCKED,
             host,

@@ -32,6 +32,7 @@ final class ServiceRules {
 
   private final Map<Long, List<ReplicaReport>> groups = new TreeMap<>(Problem.CATALOG_FIRST);
   private final Map<Long, ShardReport> shards = new TreeMap<>();
+  private final Map<Long, List<OldCopy>> copies = new TreeMap<>();
 
   ServiceRules(Collection<HostReport> all) {
     all.forEach(report -> reports.put(report.host(), report));
@@ -42,6 +43,11 @@ final class ServiceRules {
 
   private List<ReplicaReport> replicasOf(long group) {
     return groups.computeIfAbsent(group, id -> new ArrayList<>());
+  }
+
+  /** The shard's unexpected replicas; empty if the catalog's host has an older release. */
+  List<OldCopy> copiesOf(long group) {
+    return copies.computeIfAbsent(group, id -> new ArrayList<>());
   }
 
   boolean isSharded() {
@@ -65,18 +71,12 @@ final class ServiceRules {
   }
 
   List<Problem> problems(Collection<Long> silentHosts) {
-    if (isSharded()) {
-      readCatalog(
-          new GroupView(this, Shards.CATALOG_GROUP, replicasOf(Shards.CATALOG_GROUP), null));
+    List<GroupView> all = views();
+    // Beside a host of another service, no list of hosts or shards can be trusted.
+    if (!all.isEmpty() && (isSharded() || hasOneGroup()) && hasTwoServices(all.get(0))) {
+      new FoundingRules(all.get(0)).findTwoFoundings();
+      return found;
     }
-    List<GroupView> all = new ArrayList<>();
-    groups.forEach(
-        (id, replicas) -> {
-          // Without its row, the shard is newer than every copy of the catalog that has answered.
-          if (!isSharded() || id >= Shards.CATALOG_GROUP || shards.containsKey(id)) {
-            all.add(new GroupView(this, id, replicas, shards.get(id)));
-          }
-        });
     if (!isSharded()) {
       all.forEach(group -> hosts.addAll(group.members()));
     }
@@ -89,6 +89,40 @@ final class ServiceRules {
     return found;
   }
 
+  int toleratedFailures() {
+    return views().stream()
+        .filter(group -> group.shard == null || group.shard.isLive())
+        .mapToInt(group -> new OutageRules(this, group).toleratedFailures())
+        .min()
+        .orElse(0);
+  }
+
+  /** The catalog comes first. */
+  private List<GroupView> views() {
+    if (isSharded()) {
+      readCatalog(
+          new GroupView(this, Shards.CATALOG_GROUP, replicasOf(Shards.CATALOG_GROUP), null));
+    }
+    List<GroupView> all = new ArrayList<>();
+    groups.forEach(
+        (id, replicas) -> {
+          // Without its row, the shard is newer than every copy of the catalog that has answered.
+          if (!isSharded() || id >= Shards.CATALOG_GROUP || shards.containsKey(id)) {
+            all.add(new GroupView(this, id, replicas, shards.get(id)));
+          }
+        });
+    return all;
+  }
+
+  private static boolean hasTwoServices(GroupView main) {
+    return main.current.stream()
+            .map(each -> each.founding().id())
+            .filter(id -> id != 0)
+            .distinct()
+            .count()
+        > 1;
+  }
+
   /** Stops at a cause that explains what the later rules would find. */
   private void diagnose(GroupView group) {
     HistoryRules history = new HistoryRules(this, group);
@@ -96,12 +130,15 @@ final class ServiceRules {
     ReplicaRules replicas = new ReplicaRules(this, group);
     PlacementRules placement = new PlacementRules(this, group);
     ShardReport shard = group.shard;
+    int first = found.size();
     history.findOldCopies();
     history.findUnseenRivals();
     if (shard != null && !shard.isLive()) {
       placement.findUnexpectedReplicas(shard);
       return;
-    } else if (history.findTwoFoundings() || history.findLostWrites()) {
+    } else if (new FoundingRules(group).findTwoFoundings()
+        || history.findLostWrites()
+        || history.findTwoHistories()) {
       return;
     }
     replicas.findLocalFaults();
@@ -112,8 +149,11 @@ final class ServiceRules {
     replicas.findDifference();
     placement.findStrangers();
     group.report(ProblemKind.SESSION_TABLE_FULL, Action.SET_SESSION_LIMITS);
-    quorum.findElection();
-    if (group.hasLeader() && hasCatalogLeader) {
+    new OutageRules(this, group)
+        .findOutageOrElection(List.copyOf(found.subList(first, found.size())));
+    if (group.hasLeader() && shard == null && group.id != Shards.CATALOG_GROUP) {
+      placement.findUnpromotedLearners();
+    } else if (group.hasLeader() && hasCatalogLeader) {
       placement.findTooFewReplicas();
       if (shard != null) {
         placement.findUnfinishedWork(shard);
@@ -131,6 +171,7 @@ final class ServiceRules {
         .ifPresent(
             report -> {
               report.shards.forEach(shard -> shards.put(shard.group(), shard));
+              report.copies.forEach(copy -> copiesOf(copy.group()).add(copy));
               catalog = report.catalog;
             });
     shards.keySet().forEach(this::replicasOf);
@@ -151,6 +192,10 @@ final class ServiceRules {
           retire.add(new Step(Action.DRAIN, List.of(), List.of(host), 0, ""));
         }
         retire.add(new Step(Action.REMOVE, List.of(), List.of(host), 0, ""));
+      }
+      if (!isSharded()) {
+        retire.add(0, new Step(Action.START_EMPTY, List.of(), List.copyOf(down), 0, ""));
+        retire.add(new Step(Action.ADD_NEW_HOSTS, List.of(), List.copyOf(down), 0, ""));
       }
       add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
     }

@@ -10,12 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * What a host's copy of the catalog says of one group. Components may only be appended.
+ * What a host's copy of the catalog says of one group. Its components cannot change.
  *
  * @param phase the name of a {@link ShardInfo.Phase}; empty if the catalog has no such shard
  * @param target of the current move, or 0
  * @param refusedVersion 0 unless the shard has refused the last raise
- * @param copies the hosts of the unexpected replicas that are kept, the longest log first
+ * @param copies the hosts of the unexpected replicas that are kept, by descending last entry
  */
 @NullMarked
 record ShardReport(

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
  * One thing for the operator to do. Immutable.
  *
  * @param action what to do
- * @param groups the groups to do it for, the catalog first
+ * @param groups the groups to do it for, the catalog first; may be empty if the service has one
  * @param hosts the hosts that the action names
  * @param number the index to skip, or the version to raise to; otherwise 0
  * @param loss what the step destroys; empty if it loses nothing
@@ -25,15 +25,28 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     START_HOSTS("start %s"),
     STOP_HOSTS("stop %s, and keep the files"),
     FIND_OTHER_SIDE("find the other side in the log of %s, and stop it or add it to --endpoints"),
+    STOP_COPY("find out which process of %s runs on a copied directory, and stop that one"),
+    FIND_WRONG_DATA("find out which of %s run on the wrong data directories, and mount their own"),
+    ASK_HOSTS(
+        "get a report from %s, which may have the latest writes: wait, or add to --endpoints"),
+    /** The alternatives of its problem are the choices. */
+    CHOOSE_HISTORY("copy the data directories of %s, and decide whose writes to keep"),
     RESTART_HOSTS("correct the cause in the log of %s, and restart one host at a time"),
     CONNECT_HOSTS("check the network, addresses and certificates of %s"),
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
     EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
+    START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
+    ADD_NEW_HOSTS("start new hosts with join in place of %s, and run 'balsa-admin add --promote'"),
+    REPEAT_WRITES(
+        "read the state that was set aside (kept-*) on %s, and repeat the missing writes"),
+    FORGET_WRITES("restart %s one at a time, which ends this report"),
+    REINSTATE_LOGS(
+        "stop all hosts, run 'wal reinstate DIR' on %s, and start the others only empty"),
     FREE_SPACE("free disk space on %s"),
     CHECK_DISK("check the disk of %s; the log there names the fault"),
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
     FORCE(
-        "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join"),
+        "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
     RECOVER_OWN_GROUP("call RaftHost.planRecovery and recover for group %2$s"),
     RESTORE_CLUSTER("restore a backup into a new cluster; see 'balsa-admin help restore'"),
     STATUS("status"),
@@ -53,7 +66,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     CANCEL_DRAIN("cancel-drain %s"),
     REMOVE("remove %s"),
     ADD("add %s PEER_ADDRESS"),
-    ADD_LEARNER("add %s PEER_ADDRESS --client-address REMOTE_ADDRESS --group %s"),
+    ADD_LEARNER("add %s PEER_ADDRESS --client-address REMOTE_ADDRESS --group %s --promote"),
     PROMOTE("promote %s --group %s"),
     SET_SESSION_LIMITS("set-session-limits --group %2$s --max-sessions COUNT --max-bytes BYTES"),
     RAISE_VERSION("raise-version %3$s");
@@ -84,7 +97,12 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
 
   /** An instruction, or a {@code balsa-admin} command. Words in capitals are to be filled in. */
   public String text() {
-    String group = groups.size() == 1 ? idOf(groups.get(0)) : "--all";
+    String group =
+        switch (groups.size()) {
+          case 0 -> "";
+          case 1 -> idOf(groups.get(0));
+          default -> "--all";
+        };
     if (!isCommand()) {
       return action.format.formatted(named("host", hosts), group);
     }
@@ -96,7 +114,7 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
           default -> "";
         };
     return "balsa-admin "
-        + action.format.formatted(ids, group, number)
+        + action.format.formatted(ids, group, number).replace("  ", " ").strip()
         + (hosts.isEmpty() ? "" : down);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.contract.MemoryLogEngine;
 import dev.balsa.raft.diagnosis.Step.Action;
+import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.NodeState;
 import dev.balsa.raft.node.RaftHost;
@@ -98,6 +99,12 @@ class AdviceDrillsTest {
     write("after");
     assertThat(only(ProblemKind.HOST_DOWN).next()).hasToString("start hosts 2 and 3");
     start(2, 3);
+    for (Step step : only(ProblemKind.TOO_FEW_REPLICAS).steps()) {
+      MembershipChange promotion = MembershipChange.none().promote(step.hosts().get(0));
+      RaftHost survivor = cluster.member(1).host;
+      await(survivor.find(step.groups().get(0)).orElseThrow().requestMembershipChange(promotion));
+      cluster.tick(20);
+    }
     assertHealthyWith("before", "after");
   }
 

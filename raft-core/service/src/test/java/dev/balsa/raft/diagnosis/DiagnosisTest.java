@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
-import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.service.Codec;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -16,10 +15,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the simulator's drills do not reach: one group, many shards, the texts and the format. */
 class DiagnosisTest {
@@ -68,15 +70,6 @@ class DiagnosisTest {
   }
 
   @Test
-  void aHostsMessageNamesExactlyItsProblem() {
-    for (Runbook name : Runbook.values()) {
-      assertThat(ProblemKind.values())
-          .filteredOn(kind -> kind.isNamedIn("a finding" + name.reference()))
-          .containsExactly(ProblemKind.valueOf(name.name()));
-    }
-  }
-
-  @Test
   void anElectionIsHealthy() {
     Diagnosis diagnosis =
         ofOneGroup(
@@ -89,7 +82,7 @@ class DiagnosisTest {
   }
 
   @Test
-  void oneGroupWithoutQuorumIsForcedOnlyAsTheAlternative() {
+  void oneGroupOfAnOlderReleaseIsForcedOnlyAsTheAlternative() {
     Problem problem = only(ofOneGroup(List.of(1L), replica(1, 1, THREE, false, "no-leader")));
     assertThat(problem)
         .hasToString(
@@ -98,6 +91,125 @@ class DiagnosisTest {
         .singleElement()
         .asString()
         .contains("'wal force-membership DIR' on host 1", "are lost");
+  }
+
+  @Test
+  void noSourceIsNamedWhileARunningSurvivorHasNotReported() {
+    ReplicaReport one = replica(1, 1, FIVE, false, "no-leader");
+    for (Diagnosis diagnosis :
+        List.of(
+            ofOneGroup(List.of(1L, 2L), one),
+            ofOneGroup(List.of(1L, 2L), one, ReplicaReport.notRunning(1, 2, "")))) {
+      assertThat(diagnosis.problems().get(0).alternatives())
+          .singleElement()
+          .returns(Step.Action.ASK_HOSTS, Step::action)
+          .returns(List.of(2L), Step::hosts);
+    }
+  }
+
+  @Test
+  void hostsOfAnOlderReleaseThatReachNoPeerAreAnOutage() {
+    ReplicaReport[] all =
+        THREE.stream()
+            .map(id -> replica(1, id, THREE, false, "no-leader"))
+            .toArray(ReplicaReport[]::new);
+    assertThat(ofOneGroup(List.of(), all).problems())
+        .map(Problem::name)
+        .containsExactly("no-quorum", "host-unreachable");
+  }
+
+  @Test
+  void aLostShardOffersTheCopyOfEachFoundingLastAndNamesTheLoss() {
+    List<OldCopy> kept =
+        List.of(
+            new OldCopy(7, 2, FOUNDING.successor(50, 1), new EntryId(9, 1L << 47), List.of(2L)),
+            new OldCopy(7, 3, FOUNDING, new EntryId(2, 50), List.of(3L)));
+    ShardReport row = new ShardReport(7, "LOST", List.of(1L), 0, FOUNDING, 0, List.of(2L, 3L));
+    List<HostReport> reports =
+        THREE.stream()
+            .map(id -> replica(CATALOG_GROUP, id, THREE, true))
+            .map(
+                each ->
+                    new HostReport(
+                        each.host(),
+                        List.of(each),
+                        List.of(row),
+                        THREE,
+                        CatalogReport.NONE,
+                        List.of(),
+                        kept))
+            .toList();
+    Problem problem = only(Diagnosis.of(reports, List.of()));
+    assertThat(problem.next().action()).isEqualTo(Step.Action.MOUNT_DATA);
+    assertThat(problem.alternatives())
+        .allMatch(step -> step.loss().contains("are lost"))
+        .map(Step::text)
+        .containsExactly("balsa-admin reinstate 7 --host 2", "balsa-admin reinstate 7 --host 3");
+  }
+
+  @Test
+  void aRestoredCopyIsNotRealBecauseOfItsIndexOrItsQuorum() {
+    Founding staging = new Founding(88, 1).successor(50, 1);
+    Problem one =
+        only(
+            ofOneGroup(
+                THREE,
+                replica(1, 1, THREE, true),
+                replica(1, 2, THREE, true),
+                in(staging, 3, false)));
+    assertThat(one.hosts()).containsExactly(3L);
+    assertThat(one.next().hosts()).containsExactly(3L);
+
+    for (boolean hasLeader : List.of(false, true)) {
+      Problem two =
+          only(
+              ofOneGroup(
+                  THREE,
+                  replica(1, 1, THREE, false),
+                  in(staging, 2, hasLeader),
+                  in(staging, 3, false)));
+      assertThat(two.summary()).contains("is on host 1", "is on hosts 2 and 3");
+      assertThat(two.next().action()).isEqualTo(Step.Action.FIND_WRONG_DATA);
+      assertThat(two.alternatives()).isEmpty();
+    }
+  }
+
+  @Test
+  void twoRecoveriesAreBothOffered() {
+    Problem problem =
+        only(
+            ofOneGroup(
+                THREE,
+                in(FOUNDING.successor(50, 1), 1, true),
+                in(FOUNDING.successor(50, 2), 2, true),
+                in(FOUNDING, 3, false)));
+    assertThat(problem.next().action()).isEqualTo(Step.Action.CHOOSE_HISTORY);
+    assertThat(problem.alternatives())
+        .allMatch(step -> step.loss().contains("are lost"))
+        .map(Step::hosts)
+        .containsExactly(List.of(1L), List.of(2L));
+  }
+
+  private static ReplicaReport in(Founding founding, long host, boolean leads) {
+    EntryId last = new EntryId(9, founding.index());
+    return new ReplicaReport(
+        1,
+        host,
+        200 + host,
+        founding,
+        3,
+        Map.of(1L, 201L, 2L, 202L, 3L, 203L),
+        THREE,
+        List.of(),
+        last,
+        last.index(),
+        leads,
+        true,
+        true,
+        0,
+        List.of(),
+        List.of(),
+        Map.of());
   }
 
   @Test
@@ -110,7 +222,10 @@ class DiagnosisTest {
   @Test
   void aFailedReplicaIsReplacedOnlyIfAnotherHasAState() {
     ReplicaReport alone = replica(1, 1, List.of(1L), false, "replica-failed");
-    assertThat(only(ofOneGroup(List.of(1L), alone)).alternatives()).isEmpty();
+    assertThat(ofOneGroup(List.of(1L), alone).problems())
+        .allMatch(problem -> problem.alternatives().isEmpty())
+        .map(Problem::name)
+        .containsExactly("no-quorum", "replica-failed");
 
     Diagnosis three =
         ofOneGroup(
@@ -238,7 +353,27 @@ class DiagnosisTest {
   }
 
   @Test
-  void aLaterReleaseMayAppendFields() throws IOException {
+  void aFailedSqlMigrationIsSkippedWithoutALoss() {
+    ReplicaReport halted = replica(1, 1, List.of(1L), true, "group-halted");
+    ReplicaDetails details =
+        new ReplicaDetails(
+            1, false, false, false, true, List.of(), EntryId.ZERO, List.of(), Optional.empty());
+    HostReport report =
+        new HostReport(
+            1,
+            List.of(halted),
+            List.of(),
+            List.of(),
+            CatalogReport.NONE,
+            List.of(details),
+            List.of());
+    assertThat(only(Diagnosis.of(List.of(report), List.of())).next())
+        .hasToString("balsa-admin skip 50 --group 1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void otherReleasesMayHaveFewerOrMoreSections(boolean isLater) throws IOException {
     ReplicaReport replica = replica(1, 1, THREE, true, "disk-full");
     byte[] known = Codec.of(ReplicaReport.class).encode(replica);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -250,7 +385,11 @@ class DiagnosisTest {
       out.writeInt(0);
       out.writeInt(1);
       Codec.BYTES.write(Codec.of(CatalogReport.class).encode(CatalogReport.NONE), out);
-      out.writeUTF("a later section");
+      if (isLater) {
+        out.writeInt(0);
+        out.writeInt(0);
+        out.writeUTF("a later section");
+      }
     }
     assertThat(HostReport.decode(bytes.toByteArray()).replicas).containsExactly(replica);
     assertThatThrownBy(() -> HostReport.decode(Arrays.copyOf(bytes.toByteArray(), 20)))

@@ -8,6 +8,7 @@ import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
+import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
@@ -103,6 +104,56 @@ class SupersededReplicasTest {
     crash(1, 2, 3, 4);
     start(2, 3);
     assertFenced(SHARD, 2, 3);
+  }
+
+  /** Host 1 recovers alone and stops. Hosts 2 and 3 go on, and then host 1 returns. */
+  private List<Problem> abandonRecovery(Runnable meanwhile) {
+    hosts.propose(1, new Leases.Add(5));
+    crash(2, 3, 4);
+    recover(CATALOG);
+    recover(SHARD);
+    crash(1);
+    start(2, 3);
+    meanwhile.run();
+    crash(2, 3);
+    start(1, 2, 3, 4);
+    hosts.run(10_000);
+    return problems();
+  }
+
+  private List<Problem> problems() {
+    List<HostReport> reports =
+        hosts.running.keySet().stream().map(id -> HostReport.of(hosts.on(id))).toList();
+    return Diagnosis.of(reports, List.of()).problems();
+  }
+
+  @Test
+  void copiesWithWritesAfterARecoveryAreCriticalAndCanBeReinstated() {
+    Problem problem = abandonRecovery(() -> hosts.propose(2, new Leases.Add(30))).get(0);
+    assertThat(problem.kind()).isEqualTo(ProblemKind.TWO_HISTORIES);
+    assertThat(problem.kind().severity()).isEqualTo(ProblemKind.Severity.CRITICAL);
+    assertThat(problem.next().loss()).isEmpty();
+    assertThat(problem.alternatives())
+        .allMatch(step -> step.loss().contains("are lost"))
+        .map(Step::text)
+        .containsExactly(
+            "balsa-admin reinstate 7 --host 2",
+            "balsa-admin discard 7 --host 2",
+            "balsa-admin discard 7 --host 3");
+
+    hosts.await(hosts.on(1).reinstateReplica(SHARD, 2));
+    hosts.run(15_000);
+    assertThat(hosts.propose(2, new Leases.Add(1))).isEqualTo(36);
+    assertThat(problems())
+        .map(each -> each.kind().severity())
+        .doesNotContain(ProblemKind.Severity.CRITICAL);
+  }
+
+  @Test
+  void copiesThatHaveOnlyElectedALeaderAreAWarning() {
+    assertThat(abandonRecovery(() -> {}))
+        .map(Problem::kind)
+        .containsExactly(ProblemKind.UNEXPECTED_REPLICA, ProblemKind.TOO_FEW_REPLICAS);
   }
 
   @Test

@@ -269,7 +269,8 @@ public enum FaultKind {
   FILLED_SESSION_TABLE(soon(), moment(), problem(ProblemDrills::fillSessionTable)),
   EDITED_REPLICA(soon(), moment(), ProblemDrills.builtInProblem(ProblemDrills::editReplica)),
   REFUSED_MIGRATION(soon(), moment(), ProblemDrills.builtInProblem(ProblemDrills::refuseMigration)),
-  REMOVED_HOSTS_RETURN(soon(), moment(), problem(ProblemDrills::returnRemovedHosts));
+  REMOVED_HOSTS_RETURN(soon(), moment(), problem(ProblemDrills::returnRemovedHosts)),
+  INTERRUPTED_REMEDY(soon(), moment(), problem(ProblemDrills::interruptRemedy));
 
   /** From how many milliseconds to how many; each draws its own order of magnitude. */
   private record Span(long fromMillis, long toMillis) {

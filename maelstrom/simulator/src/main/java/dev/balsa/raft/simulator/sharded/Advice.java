@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** An operator who does only what the diagnosis says. The drill decides what is possible. */
@@ -60,15 +61,25 @@ final class Advice {
     this.backups = backups;
   }
 
-  /** Requires that the diagnosis comes to name this problem. */
-  void expect(ProblemKind kind) {
-    boolean isNamed =
-        operator.await(
-            () -> world.diagnose().problems().stream().anyMatch(each -> each.kind() == kind));
+  /** Requires that the diagnosis comes to name one of these problems. */
+  void expect(ProblemKind... kinds) {
+    List<ProblemKind> expected = List.of(kinds);
+    Supplier<List<ProblemKind>> named =
+        () ->
+            world.diagnose().problems().stream()
+                .map(Problem::kind)
+                .filter(expected::contains)
+                .toList();
+    boolean isNamed = operator.await(() -> !named.get().isEmpty());
     operator.require(
-        Property.RECOVERABILITY, isNamed, "no " + kind + " in " + world.diagnose().problems());
+        Property.RECOVERABILITY, isNamed, "no " + expected + " in " + world.diagnose().problems());
     operator.hasCheckedEffect = true;
-    world.events.merge("problem-" + kind, 1L, Long::sum);
+    named.get().forEach(kind -> world.events.merge("problem-" + kind, 1L, Long::sum));
+  }
+
+  /** Takes the steps for the first problem, if there is one. */
+  void followOnce() {
+    world.diagnose().problems().stream().findFirst().ifPresent(this::solve);
   }
 
   /** Solves the first problem until none of these is left, for two seconds in a row. */
@@ -98,7 +109,7 @@ final class Advice {
     boolean isHopeless = !isPossible(next) || (hasFailed && !problem.alternatives().isEmpty());
     Runnable calm =
         attempt == 1 && next.action() != Action.WAIT ? operator.beginFaults() : () -> {};
-    for (Step step : isHopeless ? problem.alternatives() : problem.steps()) {
+    for (Step step : isHopeless ? alternativesOf(problem) : problem.steps()) {
       if (isPossible(step)) {
         world.note("follow", 0, step.toString());
         if (!step.loss().isEmpty()
@@ -111,12 +122,22 @@ final class Advice {
     calm.run();
   }
 
+  /** Of two histories, the operator keeps the one that serves, or else the first. */
+  private static List<Step> alternativesOf(Problem problem) {
+    List<Step> all = problem.alternatives();
+    if (problem.kind() == ProblemKind.TWO_HISTORIES) {
+      return all.stream().filter(step -> step.action() != Action.REINSTATE).toList();
+    }
+    return problem.next().action() == Action.CHOOSE_HISTORY ? all.subList(0, 1) : all;
+  }
+
   private boolean isPossible(Step step) {
     return switch (step.action()) {
       case START_HOSTS ->
           step.hosts().stream()
               .anyMatch(id -> startable.contains(id) || !world.member(id).hasStopped());
-      case MOUNT_DATA -> step.hosts().stream().anyMatch(remounts::containsKey);
+      case CHOOSE_HISTORY, REPEAT_WRITES -> false;
+      case MOUNT_DATA, FIND_WRONG_DATA -> step.hosts().stream().anyMatch(remounts::containsKey);
       case DEPLOY_FIX -> effects.containsKey(Action.DEPLOY_FIX);
       case RESTORE_SHARD -> backups.exists();
       case DELETE_SHARD -> !backups.exists();
@@ -131,12 +152,13 @@ final class Advice {
     List<Server<?>> hosts = new ArrayList<>(ids.stream().map(world::member).toList());
     effects.getOrDefault(step.action(), () -> {}).run();
     switch (step.action()) {
-      case WAIT, FIND_OTHER_SIDE, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK -> {}
+      case WAIT, ASK_HOSTS, FIND_OTHER_SIDE, CONNECT_HOSTS, FREE_SPACE, CHECK_DISK -> {}
       case START_HOSTS ->
           hosts.stream().filter(each -> startable.remove(each.id())).forEach(Server::switchOn);
       case STOP_HOSTS -> hosts.forEach(Server::retire);
-      case RESTART_HOSTS, DEPLOY_FIX -> hosts.forEach(each -> each.crash(CrashMode.KEEP_ALL));
-      case MOUNT_DATA ->
+      case RESTART_HOSTS, DEPLOY_FIX, FORGET_WRITES ->
+          hosts.forEach(each -> each.crash(CrashMode.KEEP_ALL));
+      case MOUNT_DATA, FIND_WRONG_DATA ->
           ids.stream().filter(remounts::containsKey).map(remounts::remove).forEach(Runnable::run);
       case RECOVER -> step.groups().forEach(each -> recover(each, 0));
       case RECOVER_FROM -> recover(group, host);

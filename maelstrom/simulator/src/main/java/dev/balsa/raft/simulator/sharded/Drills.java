@@ -119,7 +119,7 @@ public final class Drills {
     paused.addAll(groupsThatNeed(DrillOperator.idsOf(hosts)));
   }
 
-  private List<Long> groupsThatNeed(Set<Long> hosts) {
+  List<Long> groupsThatNeed(Set<Long> hosts) {
     return Stream.concat(world.operator.live.stream(), Stream.of(Shards.CATALOG_GROUP))
         .filter(id -> !Quorums.isQuorum(world.placements.of(id), host -> !hosts.contains(host)))
         .toList();
@@ -271,7 +271,7 @@ public final class Drills {
           advice.expect(ProblemKind.TOO_FEW_REPLICAS);
           if (returns) {
             lost.get(0).switchOn();
-            advice.expect(ProblemKind.UNEXPECTED_REPLICA);
+            advice.expect(ProblemKind.UNEXPECTED_REPLICA, ProblemKind.TWO_HISTORIES);
           }
         };
   }

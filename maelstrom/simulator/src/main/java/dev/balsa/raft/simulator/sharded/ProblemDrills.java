@@ -104,6 +104,41 @@ public final class ProblemDrills {
     advice.expect(ProblemKind.NO_QUORUM);
   }
 
+  /** Two hosts stop. During the remedy, a host stops, returns, or loses its volumes. */
+  public void interruptRemedy() {
+    List<Server<?>> majority = hosts.subList(0, 2);
+    List<Server<?>> lost = new ArrayList<>();
+    drills.paused.addAll(world.operator.live);
+    if (random.oneIn(3)) {
+      advice.startable.addAll(DrillOperator.idsOf(majority));
+    } else {
+      lost.addAll(majority);
+      drills.touched.addAll(drills.groupsThatNeed(DrillOperator.idsOf(lost)));
+    }
+    majority.forEach(Server::retire);
+    advice.expect(ProblemKind.NO_QUORUM);
+    advice.followOnce();
+    world.passMillis(random.logUniform(1, 3_000));
+
+    Server<?> next = operator.anyHosts(1).get(0);
+    switch (random.below(3)) {
+      case 0 -> {
+        next.retire();
+        advice.startable.add(next.id());
+      }
+      case 1 -> {
+        if (victim.hasStopped()) {
+          victim.switchOn();
+        }
+      }
+      default -> {
+        lost.add(next);
+        drills.onLost(lost);
+        var unused = next.unmount();
+      }
+    }
+  }
+
   public void isolateHost() {
     drills.onPaused(List.of(victim));
     advice.effects.put(Action.CONNECT_HOSTS, operator.cutOff(victim));

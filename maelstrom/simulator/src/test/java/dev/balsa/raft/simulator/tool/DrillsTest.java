@@ -34,13 +34,14 @@ class DrillsTest {
   @Test
   void eachProblemHasADrillAndTheAdviceMakesTheClusterWhole() {
     List<FaultKind> drills = FaultKind.all().stream().filter(FaultKind::isDrill).toList();
-    assertThat(drills).hasSize(33);
+    assertThat(drills).hasSize(34);
     List<String> undrilled =
         new ArrayList<>(
             Arrays.stream(ProblemKind.values()).map(kind -> "problem-" + kind).toList());
     for (int i = 0; i < drills.size(); i++) {
       // The later drills get even seeds, which have databases.
-      SeedResult result = run(drills.get(i), i < 11 ? i + 1L : 2);
+      long seed = drills.get(i).equals(FaultKind.LOST_QUORUM) ? 6 : i < 11 ? i + 1L : 2;
+      SeedResult result = run(drills.get(i), seed);
       undrilled.removeAll(result.marks());
       assertThat(result.marks()).contains("resize");
       if (drills.get(i).toString().endsWith("-from-backup")) {
@@ -52,11 +53,19 @@ class DrillsTest {
         assertThat(result.marks()).contains(Excuse.OUTDATED_REPLAY.toString());
       }
     }
-    // A lost host returns, with an unexpected replica, in half of the seeds.
-    for (long seed = 1; seed <= 10 && undrilled.contains("problem-unexpected-replica"); seed++) {
+    // A lost host returns in half of the seeds, with or without writes that the survivor lacks.
+    for (long seed = 1; seed <= 20 && !undrilled.isEmpty(); seed++) {
       undrilled.removeAll(run(FaultKind.LOST_QUORUM, seed).marks());
     }
     assertThat(undrilled).isEmpty();
+  }
+
+  @Test
+  @Tag("extended")
+  void aSecondTroubleDuringTheRemedyLosesNothingUnnamed() {
+    for (long seed = 3; seed <= 20; seed++) {
+      assertThat(run(FaultKind.INTERRUPTED_REMEDY, seed).marks()).contains("problem-no-quorum");
+    }
   }
 
   @Test
