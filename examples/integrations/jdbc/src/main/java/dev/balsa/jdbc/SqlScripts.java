@@ -162,10 +162,13 @@ final class SqlScripts {
     if (!statement.has(0, "CREATE", "TABLE")) {
       return false;
     }
-    String table = statement.nameOrString(statement.objectAt(2));
+    int name = statement.objectAt(2);
+    String table = statement.nameOrString(name);
+    boolean isQuoted = statement.word(name).isEmpty(); // as the modules write it
     // After a VACUUM, .schema prints the tables of a virtual table before it, which then fails.
     return table.matches("SQLITE_(SEQUENCE|STAT[1-4])")
-        || (step.stream().anyMatch(other -> ShadowTables.of(other).contains(table))
+        || (isQuoted
+            && step.stream().anyMatch(other -> ShadowTables.of(other).contains(table))
             && step.stream().noneMatch(other -> other.isAny(0, "DROP", "ALTER")));
   }
 }

@@ -91,6 +91,12 @@ class SqlScriptsTest {
   }
 
   @Test
+  void aStepKeepsItsOwnTableThatAModuleCreatesOnlyOnDemand() {
+    String step = "CREATE VIRTUAL TABLE notes USING fts3(body); CREATE TABLE notes_stat (n)";
+    assertThat(SqlScripts.ofStep(SqlDatabase.sqlite(), step)).isEqualTo(step);
+  }
+
+  @Test
   void aStepCannotTurnOffTheActionsOfForeignKeys() {
     String step = TABLES + "; PRAGMA foreign_keys = OFF; DELETE FROM t";
     assertThatThrownBy(() -> start(SqlDatabase.sqlite(), step))
