@@ -46,7 +46,9 @@ spec:
   podManagementPolicy: Parallel
   # A rolling update would stop a second pod beside a sick one: it ignores the disruption budget.
   # After a change of the template, run rollout.sh.
-  updateStrategy: {type: OnDelete}
+  # The null removes the default that the server has given a StatefulSet of an earlier manifest.
+  # Server-side apply cannot remove it, so apply this once without --server-side.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   minReadySeconds: 10
   selector:
     matchLabels: {app.kubernetes.io/name: balsa-kv}

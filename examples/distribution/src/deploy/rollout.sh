@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Replaces the outdated pods of a StatefulSet with `updateStrategy: OnDelete`, one at a time, and those that are not ready first.
+# Replaces the outdated pods of a StatefulSet with `updateStrategy: OnDelete`, one at a time.
+# Pods that are down come first, then one that runs but is not ready, because that may still vote.
 # A ready pod is evicted, so the PodDisruptionBudget refuses it while any other pod is not ready.
 # Stops with status 1 if a replaced pod does not become ready. Run it again to continue.
 #
@@ -31,6 +32,17 @@ readiness() {
   echo "${state:-False}"
 }
 
+# Prints down or runs for a pod that is not ready. A pod on a lost node keeps its last report, in which its containers are ready.
+activity() {
+  local state
+  state=$(field "pod/$1" '{.status.phase} {.status.containerStatuses[*].started} {.status.conditions[?(@.type=="ContainersReady")].status}') || return 1
+  case $state in
+    Running*false* | Running*True) echo down ;;
+    Running*) echo runs ;;
+    *) echo down ;;
+  esac
+}
+
 is_replaced() { [ "$(revision_of "$1")" = "$revision" ] && [ "$(readiness "$1")" = True ]; }
 
 # The set's count includes minReadySeconds. The budget decides, because this count can be out of date.
@@ -57,21 +69,35 @@ revision=$(field "statefulset/$name" '{.status.updateRevision}')
 replicas=$(field "statefulset/$name" '{.spec.replicas}')
 
 while :; do
-  sick='' ready=''
+  outdated=()
   for ((ordinal = 0; ordinal < replicas; ordinal++)); do
     pod=$name-$ordinal
     await "$pod does not exist" revision_of "$pod" >/dev/null
     if [ "$(revision_of "$pod")" = "$revision" ]; then
       # A pod that is not ready may still vote, so even that one must outlast a failed replacement.
       await "the new $pod is not ready" is_replaced "$pod"
-      continue
+    else
+      outdated+=("$pod")
     fi
-    state=$(readiness "$pod")
-    if [ "$state" = True ]; then ready=$pod; else sick=$pod; fi
   done
-  pod=${sick:-$ready}
+  # After those waits, so that the states are current.
+  down='' sick='' ready='' sick_count=0
+  for pod in ${outdated[@]+"${outdated[@]}"}; do
+    state=$(readiness "$pod")
+    [ "$state" = True ] || state=$(activity "$pod")
+    case $state in
+      True) ready=$pod ;;
+      down) down=$pod ;;
+      *) sick=$pod sick_count=$((sick_count + 1)) ;;
+    esac
+  done
+  pod=${down:-${sick:-$ready}}
   [ -n "$pod" ] || break
-  if [ -n "$sick" ]; then
+  # If the old template works on some pod, these have faults of their own, and Kubernetes cannot show which of them vote.
+  if [ -z "$down" ] && [ "$sick_count" -gt 1 ] && [ -n "$ready" ]; then
+    die "$sick_count pods run but are not ready, and the quorum may need any of them. Ask the service which do not vote (balsa-admin status, or etcdctl endpoint status), delete those pods one at a time, and run this again"
+  fi
+  if [ -n "$down$sick" ]; then
     echo "replacing $pod, which is not ready"
     "${kubectl[@]}" delete "pod/$pod" --wait=false >/dev/null
   else

@@ -38,6 +38,8 @@ class ManifestTest {
     JsonNode budget = spec(file, "PodDisruptionBudget");
     assertThat(set.path("podManagementPolicy").asText()).isEqualTo("Parallel");
     assertThat(set.at("/updateStrategy/type").asText()).isEqualTo("OnDelete");
+    // Without it, the API server refuses to apply the manifest over one with a rolling update.
+    assertThat(set.at("/updateStrategy/rollingUpdate").isNull()).isTrue();
     assertThat(budget.path("maxUnavailable").asInt()).isEqualTo(1);
     assertThat(budget.path("selector")).isEqualTo(set.path("selector"));
   }

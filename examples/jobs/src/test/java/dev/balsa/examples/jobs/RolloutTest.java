@@ -29,6 +29,13 @@ class RolloutTest {
         delete*) replace "$pod" delete ;;
         create*) cat >/dev/null; replace "$(basename "${3%/eviction}")" evict ;;
         *revision-hash*) cut -d' ' -f1 "$pod" ;;
+        *phase*)
+          case $(cut -d' ' -f3 "$pod") in
+            pending) echo 'Pending  ' ;;
+            crashed) echo 'Running false False' ;;
+            lost) echo 'Running true True' ;;
+            *) echo 'Running true False' ;;
+          esac ;;
         *conditions*) cut -d' ' -f2 "$pod" ;;
         *availableReplicas*) cat jobs-* | grep -c True ;;
         *updateRevision*) echo new ;;
@@ -48,12 +55,16 @@ class RolloutTest {
     "old False;old False;old False, True, 0, delete:jobs-2 delete:jobs-1 delete:jobs-0",
     "old False;old True;old True,  False, 1, delete:jobs-0",
     "old True;old True;old True,   False, 1, evict:jobs-2",
+    "old False pending;old True;old False, True, 0, delete:jobs-0 delete:jobs-2 evict:jobs-1",
+    "old False crashed;old True;old False, False, 1, delete:jobs-0",
+    "old False lost;old False;old False, False, 1, delete:jobs-0",
+    "old False;old True;old False, True,  1, ''",
     "new False;old True;old True,  True,  1, ''",
     "old True;old False;new False, True,  1, ''",
     "new False;new True;new True,  True,  1, ''"
   })
-  void noReadyPodIsStoppedBesideASickOne(String pods, String isReady, int status, String replaced)
-      throws Exception {
+  void noPodThatMayVoteIsStoppedBesideASickOne(
+      String pods, String isReady, int status, String replaced) throws Exception {
     String[] states = pods.split(";", -1);
     for (int pod = 0; pod < states.length; pod++) {
       Files.writeString(directory.resolve("jobs-" + pod), states[pod] + "\n");
