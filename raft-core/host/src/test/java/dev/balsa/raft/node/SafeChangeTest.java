@@ -75,6 +75,15 @@ class SafeChangeTest {
   }
 
   @Test
+  void aSoleVoterThatGetsNoAnswerNamesItsOwnRecordedAddress() {
+    start(1);
+    String own = "new members answer to " + Members.addressOf(member(1)) + ", the address that";
+    assertRefused(CHANGE.addVoter(member(2)), Reason.LEARNER_BEHIND, own);
+    change(CHANGE.addLearner(member(3))).join();
+    assertRefused(CHANGE.promote(3), Reason.LEARNER_BEHIND, own);
+  }
+
+  @Test
   void theClusterServesDuringTheWaitAndAfterARestartInIt() {
     start(1);
     CompletableFuture<Membership> open = begin(CHANGE.addVoter(member(2)));

@@ -93,7 +93,7 @@ public final class LeaderLink {
         LOG.warn(
             "member {}: receives from leader {}, which has answered no request for an election"
                 + " timeout; requests are refused here until it does. Check the network from this"
-                + " member to the leader",
+                + " member to the leader, and the address that the group records for the leader",
             self,
             MemberId.text(leader));
       }

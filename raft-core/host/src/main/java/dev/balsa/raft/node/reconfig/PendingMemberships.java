@@ -3,11 +3,15 @@ package dev.balsa.raft.node.reconfig;
 
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
+import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.MembershipCodec;
 import dev.balsa.raft.model.ProposeResult;
 import dev.balsa.raft.model.Refusal;
+import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.RefusedException;
+import dev.balsa.raft.node.context.Addresses;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.request.Endings;
@@ -52,7 +56,33 @@ public final class PendingMemberships {
     }
   }
 
-  private void refuse(MembershipRequest request, Refusal refusal) {
+  /**
+   * A single member serves wherever it is started, so a stale address shows only when a second one
+   * answers there. A proxy can also explain an address that this member does not listen on.
+   */
+  private Refusal namingOwnAddress(Refusal refusal) {
+    Status status = core.status();
+    Membership members = status.membership();
+    long self = status.self().id();
+    if (!members.isSoleVoter(self)
+        || Addresses.isShared(members)
+        || status.progress().stream().anyMatch(peer -> peer.match() > 0)) {
+      return refusal;
+    }
+    String own = Members.addressOf(members.member(self));
+    String hint =
+        "new members answer to %s, the address that the group records for member %s. If that member has moved, correct it first with updateContext, or offline with 'wal set-addresses'"
+            .formatted(Addresses.printable(own), MemberId.text(self));
+    String detail =
+        context.transport.listensOn(own)
+            ? refusal.detail() + ". Also, " + hint
+            : hint + ". Otherwise: " + refusal.detail();
+    return new Refusal(refusal.reason(), refusal.leader(), detail);
+  }
+
+  private void refuse(MembershipRequest request, Refusal given) {
+    Refusal refusal =
+        given.reason() == Refusal.Reason.LEARNER_BEHIND ? namingOwnAddress(given) : given;
     if (request.leftBehind == null) {
       String code = request.lacksQuorum ? RefusedException.NO_REACHABLE_QUORUM : "";
       endings.end(() -> request.fail(new RefusedException(refusal, code)));
