@@ -7,12 +7,15 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the host's state check to a typed state machine, which implements it. The entries need
- * feature level 3.
+ * Internal: connects the host's state check to a typed state machine, which implements it. The
+ * entries need feature level 3.
  *
  * <p><b>Threads.</b> Any.
+ *
+ * @hidden
  */
 @NullMarked
+@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface CheckControl {
   /** The command at whose index the replicas take their views for the check with this id. */
   byte[] checkEntry(long id);

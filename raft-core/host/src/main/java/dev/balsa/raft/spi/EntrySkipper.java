@@ -5,12 +5,15 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the host halt at an entry that a typed state machine cannot apply, and skip it. The typed
- * machines implement it; see {@link MachineControl#skipper}.
+ * Internal: lets the host halt at an entry that a typed state machine cannot apply, and skip it.
+ * The typed machines implement it; see {@link MachineControl#skipper}.
  *
  * <p><b>Threads.</b> The one that applies commands, unless a method says otherwise.
+ *
+ * @hidden
  */
 @NullMarked
+@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface EntrySkipper {
   /** The {@linkplain #takeFailedIndex failed index} if the batch as a whole could not be stored. */
   long WHOLE_BATCH = -1;

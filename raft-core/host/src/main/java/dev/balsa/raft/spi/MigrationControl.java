@@ -8,12 +8,15 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the host to a typed state machine's migrations, which {@link
+ * Internal: connects the host to a typed state machine's migrations, which {@link
  * MachineControl#versionEntry} puts into the log. The typed machines implement it.
  *
  * <p><b>Threads.</b> Any.
+ *
+ * @hidden
  */
 @NullMarked
+@SuppressWarnings("InvalidBlockTag") // javadoc knows @hidden
 public interface MigrationControl {
   /** The feature level that a raise with a migration needs. */
   int FEATURE_LEVEL = 4;
