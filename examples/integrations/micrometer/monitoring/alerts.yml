@@ -337,3 +337,21 @@ groups:
           summary: "{{ $labels.instance }}: the remote port denies requests"
           description: "Check the clients' certificates and the authorizer."
           runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#denied-requests"
+
+      - alert: BalsaPeerCertificateExpiring
+        expr: balsa_transport_certificates_expiring > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a certificate of the peer port expires soon, or has expired"
+          description: "Replace it before you restart any host. The host's log names it."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#certificates"
+
+      - alert: BalsaRemoteCertificateExpiring
+        expr: balsa_remote_certificates_expiring > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a certificate of the remote port expires soon, or has expired"
+          description: "Replace it before you restart any host. The host's log names it."
+          runbook_url: "{{ $externalLabels.balsa_manual }}4-operate/monitoring.md#certificates"

@@ -14,6 +14,7 @@ import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
+import dev.balsa.raft.spi.tls.CertificateExpiry;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
@@ -24,6 +25,7 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -84,7 +86,7 @@ public final class NettyTransport implements Transport {
   /** So many names can be slow to resolve before they delay the look-ups of others. */
   private static final int NAME_THREADS = 8;
 
-  private final TransportMetricList metricList = new TransportMetricList(this::metrics);
+  private final TransportMetricList metricList;
   private final Address bind;
   private final List<Address> alsoBind;
   private final TransportOptions options;
@@ -95,6 +97,9 @@ public final class NettyTransport implements Transport {
 
   /** Null if members need not prove who they are. */
   private final PeerTls tls;
+
+  /** Null without TLS. */
+  private final CertificateExpiry expiry;
 
   private final Counters counters = new Counters();
   private final LimitedLog warnings = new LimitedLog();
@@ -132,6 +137,12 @@ public final class NettyTransport implements Transport {
     this.alsoBind = List.copyOf(builder.alsoBind);
     this.options = builder.options;
     this.tls = builder.certificates == null ? null : new PeerTls(builder.certificates, proofs);
+    this.expiry =
+        tls == null
+            ? null
+            : new CertificateExpiry(
+                "peer port", builder.certificates::keyManager, InstantSource.system());
+    this.metricList = new TransportMetricList(this::metrics, expiry);
   }
 
   /** Starts to describe a transport. */
@@ -279,6 +290,9 @@ public final class NettyTransport implements Transport {
       peersBeforeStart.clear();
     }
     LOG.info("member {} listens for peers on {}", self.member(), listening.localAddress());
+    if (expiry != null) {
+      expiry.start(acceptors.group(), proofs);
+    }
   }
 
   private Wiring wire(LogIdentity self, Listener listener) {
@@ -642,6 +656,9 @@ public final class NettyTransport implements Transport {
     boolean mayWait =
         !threads.isOneOfUs(Thread.currentThread()) && (loops == null || !loops.isCurrentThread());
     warnings.onClosing();
+    if (expiry != null) {
+      expiry.stop();
+    }
     try {
       closeConnections(mayWait, deadline);
     } finally {

@@ -3,11 +3,13 @@ package dev.balsa.raft.netty;
 
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
+import dev.balsa.raft.spi.tls.CertificateExpiry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Lists the metrics of a transport that do not belong to a single peer. */
 @NullMarked
@@ -17,7 +19,7 @@ final class TransportMetricList {
    */
   private final Map<Metric, LongSupplier> views = new LinkedHashMap<>();
 
-  TransportMetricList(Supplier<TransportMetrics> now) {
+  TransportMetricList(Supplier<TransportMetrics> now, @Nullable CertificateExpiry expiry) {
     views.put(
         gauge("connections", "connections", "Open incoming connections"),
         () -> now.get().connections());
@@ -40,6 +42,20 @@ final class TransportMetricList {
     views.put(
         counter("snapshot_bytes_received", "bytes", "Snapshot payload received"),
         () -> now.get().snapshotBytesReceived());
+    views.put(
+        gauge(
+            "certificates_expiring",
+            "certificates",
+            "Own certificates in the last tenth of their life, or expired"),
+        () -> expiry == null ? 0 : expiry.expiring());
+    if (expiry != null) {
+      views.put(
+          gauge(
+              "certificate_expiry_timestamp_seconds",
+              "seconds",
+              "When the first own certificate expires, in Unix time"),
+          expiry::expirySeconds);
+    }
   }
 
   void visit(MetricVisitor visitor) {

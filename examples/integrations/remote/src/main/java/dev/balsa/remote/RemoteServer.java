@@ -163,7 +163,8 @@ public final class RemoteServer implements AutoCloseable {
 
     /**
      * The same with managers that can be replaced while the server runs. Both suppliers are called
-     * for each connection, on the server's threads, and must neither block nor return null.
+     * for each connection, and {@code keys} also to check its expiry. They must neither block nor
+     * return null.
      */
     public Builder reloadingTls(Supplier<KeyManager> keys, Supplier<TrustManager> clients) {
       Objects.requireNonNull(keys, "keys");

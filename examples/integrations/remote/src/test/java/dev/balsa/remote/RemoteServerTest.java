@@ -21,6 +21,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
+import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -30,14 +31,17 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.junit.jupiter.api.Test;
 
@@ -96,6 +100,30 @@ class RemoteServerTest extends RemoteFixture {
         AdminGrpc.newBlockingStub(channel(server, credentials(clients.issue("CN=ops"), trust)));
     assertThat(ops.inspect(ALL).getGroups(0).getApplicationVersion()).isEqualTo(1);
     assertThat(host.machine.total).isEqualTo(1);
+  }
+
+  @Test
+  void theGaugesFollowAReloadedCertificate() throws Exception {
+    TestCa ca = new TestCa(directory);
+    Instant now = Instant.now();
+    CertificateBuilder old =
+        new CertificateBuilder()
+            .ecp256()
+            .subject("CN=old")
+            .notBefore(now.minusSeconds(95_000))
+            .notAfter(now.plusSeconds(5_000));
+    var keys = new AtomicReference<>(old.buildIssuedBy(ca.root).toKeyManagerFactory());
+    TrustManager trust = ca.root.toTrustManagerFactory().getTrustManagers()[0];
+    RemoteServer.Builder builder = single(each -> each).builder();
+    RemoteServer server =
+        closing(builder.reloadingTls(() -> keys.get().getKeyManagers()[0], () -> trust).start());
+
+    assertThat(metric(server, "certificates_expiring")).isOne();
+    assertThat(metric(server, "certificate_expiry_timestamp_seconds"))
+        .isEqualTo(now.getEpochSecond() + 5_000);
+
+    keys.set(ca.issue("CN=new").toKeyManagerFactory());
+    assertThat(metric(server, "certificates_expiring")).isZero();
   }
 
   @Test

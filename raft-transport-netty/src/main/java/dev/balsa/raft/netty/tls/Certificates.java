@@ -179,7 +179,7 @@ public final class Certificates {
     return checksClientHost;
   }
 
-  /** When the certificate is valid no more. */
+  /** When the first certificate of the chain expires. */
   public Instant expires() {
     return current().expires;
   }

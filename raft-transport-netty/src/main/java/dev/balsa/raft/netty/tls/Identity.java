@@ -5,6 +5,7 @@ import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -28,8 +29,9 @@ record Identity(PrivateKey key, List<X509Certificate> chain) {
     return new Identity(key, List.copyOf(chain));
   }
 
+  /** An intermediate certificate may expire before the leaf. */
   Instant expires() {
-    return chain.get(0).getNotAfter().toInstant();
+    return Collections.min(chain.stream().map(each -> each.getNotAfter().toInstant()).toList());
   }
 
   /** Omits the key. */

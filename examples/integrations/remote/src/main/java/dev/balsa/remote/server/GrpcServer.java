@@ -3,6 +3,7 @@ package dev.balsa.remote.server;
 
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.spi.InvalidOptionException;
+import dev.balsa.raft.spi.tls.CertificateExpiry;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Caller;
 import dev.balsa.remote.RemoteServer;
@@ -19,6 +20,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -89,7 +91,11 @@ public final class GrpcServer {
           "bindSessions needs client certificates to know the callers; set tls(...)");
     }
     MemoryBudget budget = options.newBudget();
-    PortMeters meters = new PortMeters();
+    PortMeters meters =
+        new PortMeters(
+            tls == null
+                ? null
+                : new CertificateExpiry("remote port", tls.keys(), InstantSource.system()));
     var security =
         tls == null
             ? InternalProtocolNegotiators.serverPlaintext()
@@ -132,6 +138,9 @@ public final class GrpcServer {
         service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));
     try {
       Server started = server.build().start();
+      if (meters.expiry != null) {
+        meters.expiry.start(loops, Runnable::run);
+      }
       if (!options.authorizer().equals(Authorizer.NO_ADMINS)) {
         groups.node(0).allowHalt();
       }
@@ -163,6 +172,9 @@ public final class GrpcServer {
 
   /** See {@link RemoteServer#close}. */
   public void close() {
+    if (meters.expiry != null) {
+      meters.expiry.stop();
+    }
     server.shutdown();
     watches.close();
     try {

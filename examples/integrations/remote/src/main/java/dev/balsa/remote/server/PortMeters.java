@@ -5,11 +5,13 @@ import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.Metric.Kind;
 import dev.balsa.raft.node.MetricVisitor;
+import dev.balsa.raft.spi.tls.CertificateExpiry;
 import dev.balsa.remote.proto.Failure;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The metrics of a server. Safe for any thread. */
 @NullMarked
@@ -25,6 +27,13 @@ final class PortMeters {
   private final LongAdder overloaded = new LongAdder();
   private final LongAdder denied = new LongAdder();
   private final LongAdder unknown = new LongAdder();
+
+  /** Null without TLS. */
+  final @Nullable CertificateExpiry expiry;
+
+  PortMeters(@Nullable CertificateExpiry expiry) {
+    this.expiry = expiry;
+  }
 
   void onFailure(Failure failure) {
     if (failure.getOutcome() != Failure.Outcome.REFUSED) {
@@ -60,6 +69,20 @@ final class PortMeters {
     gauge(to, "watch_bytes", "bytes", "Memory charged to watches", watches::bytes);
     gauge(to, "memory_bytes", "bytes", "Memory charged to clients", budget::usedBytes);
     gauge(to, "memory_limit_bytes", "bytes", "The server's memoryBytes", () -> budget.capacity);
+    gauge(
+        to,
+        "certificates_expiring",
+        "certificates",
+        "Own certificates in the last tenth of their life, or expired",
+        () -> expiry == null ? 0 : expiry.expiring());
+    if (expiry != null) {
+      gauge(
+          to,
+          "certificate_expiry_timestamp_seconds",
+          "seconds",
+          "When the first own certificate expires, in Unix time",
+          expiry::expirySeconds);
+    }
     to.histogram(
         new Metric(
             Kind.HISTOGRAM,

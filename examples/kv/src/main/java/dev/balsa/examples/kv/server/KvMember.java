@@ -221,6 +221,7 @@ public final class KvMember implements AutoCloseable {
               connections,
               timer);
       keepHouse(config, context, parts, timer);
+      tls.warnOfExpiry(timerThread);
       new Introduction(config, context, timer, onReady).start();
       standing.start(replica);
       return new KvMember(

@@ -2,15 +2,18 @@
 package dev.balsa.examples.kv.tls;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.spi.tls.CertificateExpiry;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
@@ -107,6 +110,14 @@ public final class MemberTls {
   /** For a call of another member's client port. */
   public SslContext calls() throws SSLException {
     return TlsContexts.forCalls(calls, protocols);
+  }
+
+  /** Logs warnings before the client port's certificate expires; the transport watches its own. */
+  public void warnOfExpiry(ScheduledExecutorService timer) {
+    if (clients != null) {
+      new CertificateExpiry("client port", clients::keyManager, InstantSource.system())
+          .start(timer, Runnable::run);
+    }
   }
 
   /** When which certificate is valid no more, by what it is for. */
