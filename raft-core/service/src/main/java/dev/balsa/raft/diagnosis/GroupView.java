@@ -3,6 +3,7 @@ package dev.balsa.raft.diagnosis;
 
 import static dev.balsa.raft.diagnosis.ProblemKind.NO_LEADER;
 import static dev.balsa.raft.diagnosis.ProblemKind.REPLICA_FAILED;
+import static dev.balsa.raft.diagnosis.ProblemKind.STALE_DIRECTORY;
 
 import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Founding;
@@ -205,6 +206,11 @@ final class GroupView {
       return step(Action.RECOVER_FROM, host);
     } else if (!service.hasOneGroup()) {
       return step(Action.RECOVER_OWN_GROUP, host);
+    } else if (source.has(STALE_DIRECTORY)
+        && source.isOff()
+        && !isOlderRelease(source)
+        && source.level() >= RECOVERY_FEATURE_LEVEL) {
+      return step(Action.RECOVER_ALONE, host); // It runs until the others contradict it.
     }
     // The command needs a source that runs on its own log, in a release that accepts it.
     return source.isOff() || !source.isIntact() || isOlderRelease(source)

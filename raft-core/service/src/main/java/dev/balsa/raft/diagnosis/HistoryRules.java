@@ -89,7 +89,9 @@ record HistoryRules(ServiceRules service, GroupView group) {
           .filter(copy -> live.contains(copy.host()))
           .forEach(copies::add);
     } else {
-      group.all.stream().filter(group::isSuperseded).forEach(each -> copies.add(each.asCopy()));
+      group.all.stream()
+          .filter(each -> group.isSuperseded(each) && !isReplaced(each))
+          .forEach(each -> copies.add(each.asCopy()));
     }
     List<Long> ahead = withLaterWrites(copies);
     if (!ahead.isEmpty()) {
@@ -99,7 +101,7 @@ record HistoryRules(ServiceRules service, GroupView group) {
     // The recovery's plan has shown what the hosts that took part would lose.
     List<Long> replaced =
         withLaterWrites(
-            group.current.stream()
+            group.all.stream()
                 .filter(each -> group.details(group.latest).absentVoters().contains(each.host()))
                 .flatMap(each -> group.details(each).superseded().stream())
                 .toList());
@@ -108,11 +110,16 @@ record HistoryRules(ServiceRules service, GroupView group) {
       group.add(
           TWO_HISTORIES,
           replaced,
-          "these replicas have set their state aside, and taken the recovered one",
+          "these replicas set their state aside, and take the recovered one",
           group.step(Action.REPEAT_WRITES, replaced),
           forget.losing("writes that were not repeated are lost"));
     }
     return false;
+  }
+
+  /** A member that has met the recovered group takes its state before an operator can choose. */
+  private boolean isReplaced(ReplicaReport old) {
+    return group.members().contains(old.host()) && group.details(old).superseded().isPresent();
   }
 
   /** The hosts of those copies that a recovery has left behind, and that may have more writes. */

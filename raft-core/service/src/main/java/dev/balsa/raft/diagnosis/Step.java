@@ -47,6 +47,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),
     FORCE(
         "stop all hosts, run 'wal force-membership DIR' on %s, start it, and start the others empty with join; running clients are locked out, and indexes can be reused"),
+    RECOVER_ALONE(
+        "stop the other hosts, restart %s, run 'balsa-admin recover' there, and start the others"),
     RECOVER_OWN_GROUP("call RaftHost.planRecovery and recover for group %2$s"),
     RESTORE_CLUSTER("restore a backup into a new cluster; see 'balsa-admin help restore'"),
     STATUS("status"),

@@ -80,8 +80,17 @@ class AdviceDrillsTest {
     assertThat(problem.hosts()).containsExactly(2L, 3L);
     assertThat(problem.alternatives())
         .singleElement()
-        .returns(Action.FORCE, Step::action)
+        .returns(Action.RECOVER_ALONE, Step::action)
         .returns(List.of(1L), Step::hosts);
+
+    crash(1, 2, 3);
+    start(1);
+    RaftHost kept = cluster.member(1).host;
+    cluster.tick(20);
+    await(kept.recover(await(kept.planRecovery(1, 0))));
+    write("after");
+    assertThat(cluster.member(1).machine().commands())
+        .containsExactly("shared", "only on host 1", "after");
   }
 
   @Test
