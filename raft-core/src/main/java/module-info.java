@@ -17,7 +17,7 @@ module dev.balsa.raft {
   exports dev.balsa.raft.shard;
   exports dev.balsa.raft.spi;
   exports dev.balsa.raft.spi.dns;
-  exports dev.balsa.raft.spi.tls;
+  exports dev.balsa.raft.tls;
   exports dev.balsa.raft.trace;
   exports dev.balsa.raft.service.snapshot to
       dev.balsa.raft.simulator;

@@ -14,7 +14,7 @@ import dev.balsa.raft.spi.Introduction;
 import dev.balsa.raft.spi.InvalidOptionException;
 import dev.balsa.raft.spi.LogIdentity;
 import dev.balsa.raft.spi.Transport;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;

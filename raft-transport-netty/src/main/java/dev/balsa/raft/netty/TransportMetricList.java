@@ -3,7 +3,7 @@ package dev.balsa.raft.netty;
 
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;

@@ -10,7 +10,7 @@ import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.spi.LogIdentity;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;

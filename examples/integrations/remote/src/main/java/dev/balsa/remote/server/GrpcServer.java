@@ -3,7 +3,7 @@ package dev.balsa.remote.server;
 
 import dev.balsa.raft.node.MetricVisitor;
 import dev.balsa.raft.spi.InvalidOptionException;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import dev.balsa.remote.Authorizer;
 import dev.balsa.remote.Caller;
 import dev.balsa.remote.RemoteServer;

@@ -5,7 +5,7 @@ import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Metric;
 import dev.balsa.raft.node.Metric.Kind;
 import dev.balsa.raft.node.MetricVisitor;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import dev.balsa.remote.proto.Failure;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;

@@ -2,7 +2,7 @@
 package dev.balsa.examples.kv.tls;
 
 import dev.balsa.raft.netty.tls.Certificates;
-import dev.balsa.raft.spi.tls.CertificateExpiry;
+import dev.balsa.raft.tls.CertificateExpiry;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Path;

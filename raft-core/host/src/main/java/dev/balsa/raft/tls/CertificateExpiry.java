@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.spi.tls;
+package dev.balsa.raft.tls;
 
 import java.security.cert.X509Certificate;
 import java.time.Duration;
