@@ -14,6 +14,8 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.SQLIntegrityConstraintViolationException;
 import java.sql.Statement;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
@@ -36,6 +38,7 @@ final class ConnectionBackend implements Backend {
   private final BooleanSupplier isInCall;
   private final Supplier<Statements> statements;
   private boolean isUsedByCommand;
+  private boolean allowsJdbcDates;
 
   ConnectionBackend(
       SqlDatabase database, BooleanSupplier isInCall, Supplier<Statements> statements) {
@@ -200,12 +203,44 @@ final class ConnectionBackend implements Backend {
     try {
       requireCall();
       statements.get().requireUsable(); // the first rejection is the command's result
-      return asSqlException(statements.get().refuse(reason));
+      return asSqlException(statements.get().refuseCall(reason));
     } catch (SQLException e) {
       return e;
     } catch (RejectedException | IllegalStateException e) {
       return asSqlException(e);
     }
+  }
+
+  void allowJdbcDates() {
+    if (!isUtc()) {
+      throw new IllegalStateException(notUtc());
+    }
+    allowsJdbcDates = true;
+  }
+
+  /**
+   * Timestamp.valueOf gives another instant in each zone, and Timestamp.from other local fields.
+   * The value does not show which of them made it, so it is safe only if all members are in UTC.
+   */
+  @Override
+  public void checkJdbcDate() throws SQLException {
+    // Also in UTC, because all members must give a command the same result.
+    if (!allowsJdbcDates && statements.get().isInCommand()) {
+      throw refuse(
+          "a java.sql.Timestamp, Date or Time without a Calendar depends on the member's time zone; call allowJdbcDates() in the machine's constructor, or bind a java.time value with setObject");
+    }
+    if (!isUtc()) {
+      throw halt(notUtc());
+    }
+  }
+
+  private static boolean isUtc() {
+    return ZoneId.systemDefault().normalized().equals(ZoneOffset.UTC);
+  }
+
+  private static String notUtc() {
+    return "a java.sql.Timestamp, Date or Time without a Calendar needs the time zone UTC, but this JVM has %s; start it with -Duser.timezone=UTC"
+        .formatted(ZoneId.systemDefault());
   }
 
   @Override

@@ -41,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ConnectionTest {
   private static final String INSERT = "INSERT INTO t (id, name) VALUES (?, ?)";
   private static final String NAMES = "SELECT name FROM t ORDER BY id";
+  private static final Instant TIME = Instant.parse("2030-01-02T03:04:05.678Z");
 
   @Parameter String kind;
   @TempDir Path directory;
@@ -195,6 +196,7 @@ class ConnectionTest {
             replica.run(
                 machine -> {
                   Statement statement = connection.createStatement();
+                  statement.setEscapeProcessing(true);
                   insert(1, "a");
                   return CompletableFuture.supplyAsync(
                           () -> catchThrowable(() -> statement.execute("DELETE FROM t")),
@@ -294,15 +296,42 @@ class ConnectionTest {
   }
 
   @Test
-  void aTimestampNeedsACalendarOrUtc() {
-    Instant time = Instant.parse("2030-01-02T03:04:05.678Z");
-    TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
-    assertThat(replica.run(machine -> roundTrip(time, null))).isEqualTo(time.toString());
-    TimeZone.setDefault(TimeZone.getTimeZone("Asia/Tokyo"));
+  void aTimestampWithoutACalendarRejectsItsCommandInEveryZone() {
     Calendar paris = Calendar.getInstance(TimeZone.getTimeZone("Europe/Paris"));
-    assertThat(replica.run(machine -> roundTrip(time, paris))).isEqualTo(time.toString());
-    assertThatThrownBy(() -> swallowing(() -> roundTrip(time, null)))
+    List<String> results = new ArrayList<>();
+    for (String zone : List.of("UTC", "Asia/Tokyo")) {
+      TimeZone.setDefault(TimeZone.getTimeZone(zone));
+      assertThat(replica.run(machine -> roundTrip(TIME, paris))).isEqualTo(TIME.toString());
+      results.add(swallowing(() -> roundTrip(TIME, null)));
+    }
+    assertThat(results.get(0)).contains("refused-sql", "allowJdbcDates").isEqualTo(results.get(1));
+    assertThat(replica.rows(NAMES)).isEmpty();
+  }
+
+  @Test
+  void onlyAMemberInUtcCanAllowTimestampsWithoutACalendar() {
+    TimeZone.setDefault(TimeZone.getTimeZone("Asia/Tokyo"));
+    assertThatThrownBy(replica::allowJdbcDates).hasMessageContaining("-Duser.timezone=UTC");
+    TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
+    replica.allowJdbcDates();
+    assertThat(replica.run(machine -> roundTrip(TIME, null))).isEqualTo(TIME.toString());
+    TimeZone.setDefault(TimeZone.getTimeZone("Asia/Tokyo"));
+    assertThatThrownBy(() -> swallowing(() -> roundTrip(TIME, null)))
         .hasMessageContaining("-Duser.timezone=UTC");
+  }
+
+  @Test
+  void aRefusedCallRejectsItsCommandWithoutThePresetToo() throws IOException {
+    replica.close();
+    SqlDatabase database = kind.equals("h2") ? SqlDatabase.h2() : SqlDatabase.sqlite();
+    String table = "CREATE TABLE t (id INTEGER, name VARCHAR)";
+    replica = new Replica(database, log, directory.resolve("plain"), false, table).start();
+    replica.batch(replica.settings(false), Replica.Log.level(5));
+    connection = replica.replicatedConnection();
+    assertThat(swallowing(connection::rollback)).startsWith("DECLINED: refused-sql");
+    assertThat(replica.run(machine -> connection.getMetaData().getSchemas()))
+        .startsWith("DECLINED: refused-sql");
+    assertThat(replica.rows(NAMES)).isEmpty();
   }
 
   @Test

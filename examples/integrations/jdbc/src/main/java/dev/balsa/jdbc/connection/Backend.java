@@ -43,6 +43,9 @@ public interface Backend {
   /** Returns the exception to throw. The command is rejected even if that is caught. */
   SQLException refuse(String reason);
 
+  /** Throws unless a Timestamp, Date or Time without a Calendar may be bound, as one in UTC. */
+  void checkJdbcDate() throws SQLException;
+
   /** Returns the exception to throw. This member halts even if {@code apply} catches that. */
   SQLException halt(String reason);
 }

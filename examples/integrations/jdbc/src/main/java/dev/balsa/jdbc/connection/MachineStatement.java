@@ -123,6 +123,7 @@ final class MachineStatement {
       case "setQueryTimeout",
           "setFetchSize",
           "setFetchDirection",
+          "setEscapeProcessing",
           "setPoolable",
           "closeOnCompletion" -> {}
       default -> throw Proxies.unsupported(method);

@@ -103,20 +103,15 @@ final class SetterValues {
   @SuppressWarnings("JavaUtilDate") // JDBC's types
   private static Object ofDate(Backend backend, Date date, @Nullable Calendar calendar)
       throws SQLException {
-    ZoneId zone = calendar == null ? ZoneId.systemDefault() : calendar.getTimeZone().toZoneId();
-    // Timestamp.valueOf gives another instant in each zone, and Timestamp.from other local fields.
-    // The value does not show which of them made it. No rejection, since other members can bind it.
-    if (calendar == null && !zone.normalized().equals(ZoneOffset.UTC)) {
-      throw backend.halt(
-          "the value of a java.sql.Timestamp, Date or Time can depend on this JVM's time zone "
-              + zone
-              + "; start it with -Duser.timezone=UTC, or bind a java.time value with setObject");
+    if (calendar == null) {
+      backend.checkJdbcDate();
     }
     if (!backend.isH2()) {
       return date.getTime();
     }
     Instant instant =
         date instanceof Timestamp exact ? exact.toInstant() : Instant.ofEpochMilli(date.getTime());
+    ZoneId zone = calendar == null ? ZoneOffset.UTC : calendar.getTimeZone().toZoneId();
     LocalDateTime local = LocalDateTime.ofInstant(instant, zone);
     if (date instanceof Time) {
       return local.toLocalTime();
