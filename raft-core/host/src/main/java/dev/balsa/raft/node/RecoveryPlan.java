@@ -90,7 +90,9 @@ public record RecoveryPlan(
                 .formatted(other.host(), Math.max(other.last().index(), other.commit())));
       }
       // Whatever the terms: restored voters can elect a leader that lacks committed entries.
-      if (other.commit() > kept.commit()) {
+      // The indexes of two independent recoveries say nothing about which has more writes.
+      boolean isComparable = !isSibling || other.founding().supersedes(kept.founding());
+      if (isComparable && other.commit() > kept.commit()) {
         lines.add(
             "host %s has committed up to index %s, the source only up to %s; %s. Recover from host %s to keep them"
                 .formatted(

@@ -10,7 +10,9 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.shard.Shards;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -165,16 +167,36 @@ record HistoryRules(ServiceRules service, GroupView group) {
     if (ahead == null) {
       return false;
     }
-    // Both sides of a fork report it.
+    if (group.spareVoters(group.hosts(each -> each.has(STALE_DIRECTORY))::contains) >= 0) {
+      addFork(ahead);
+      return true;
+    }
     List<Long> stale =
         group.hosts(each -> group.hasLeader() ? !each.has(STALE_DIRECTORY) : !each.equals(ahead));
-    String loss = "writes that host " + ahead.host() + " lacks are lost, even if acknowledged";
+    group.add(STALE_DIRECTORY, stale, "", group.step(Action.MOUNT_DATA, stale), keeping(ahead));
+    return true;
+  }
+
+  /**
+   * Stale voters with a quorum commit entries of their own, and report it when the real log
+   * contradicts those. So a report from a quorum does not show which side is stale.
+   */
+  private void addFork(ReplicaReport reporter) {
+    Map<EntryId, ReplicaReport> logs = new LinkedHashMap<>(Map.of(reporter.last(), reporter));
+    group.current.stream()
+        .filter(ReplicaReport::hasState)
+        .forEach(each -> logs.putIfAbsent(each.last(), each));
+    List<Long> all = group.hosts(each -> true);
     group.add(
         STALE_DIRECTORY,
-        stale,
-        "",
-        group.step(Action.MOUNT_DATA, stale),
-        group.lastResort(group.recoverFrom(ahead), loss));
-    return true;
+        all,
+        "their logs contradict each other, and any of them may be the stale one",
+        group.step(Action.MOUNT_DATA, all),
+        logs.values().stream().map(this::keeping).distinct().toArray(Step[]::new));
+  }
+
+  private Step keeping(ReplicaReport source) {
+    String loss = "writes that host " + source.host() + " lacks are lost, even if acknowledged";
+    return group.lastResort(group.recoverFrom(source), loss);
   }
 }

@@ -195,7 +195,8 @@ final class ServiceRules {
       }
       if (!isSharded()) {
         retire.add(0, new Step(Action.START_EMPTY, List.of(), List.copyOf(down), 0, ""));
-        retire.add(new Step(Action.ADD_NEW_HOSTS, List.of(), List.copyOf(down), 0, ""));
+        // Before the removals, after which a smaller group is healthy.
+        retire.add(1, new Step(Action.ADD_NEW_HOSTS, List.of(), List.copyOf(down), 0, ""));
       }
       add(ProblemKind.HOST_DOWN, down, "", Action.START_HOSTS, retire);
     }

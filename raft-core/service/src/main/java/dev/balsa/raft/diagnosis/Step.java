@@ -36,7 +36,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     MOUNT_DATA("restart %s on the latest data directories; check that the volumes are mounted"),
     EMPTY_HOSTS("stop %s, move the data directories away, and start empty with join"),
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
-    ADD_NEW_HOSTS("start new hosts with join in place of %s, and run 'balsa-admin add --promote'"),
+    ADD_NEW_HOSTS(
+        "unless you have replaced %s, first start new hosts with join, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
     REPEAT_WRITES(
         "read the state that was set aside (kept-*) on %s, and repeat the missing writes"),
     FORGET_WRITES("restart %s one at a time, which ends this report"),

@@ -94,6 +94,39 @@ class AdviceDrillsTest {
   }
 
   @Test
+  void bothLogsAreOfferedIfTheStaleVotersAreTheOnesThatStop() {
+    write("shared");
+    crash(1, 2, 3);
+    MemoryLogEngine two = cluster.member(2).disk.copy();
+    MemoryLogEngine three = cluster.member(3).disk.copy();
+    // A later term lets host 1 win against the stale voters.
+    for (int restart = 0; restart < 4; restart++) {
+      start(1, 2, 3);
+      write("only on host 1");
+      crash(1, 2, 3);
+    }
+    cluster.member(2).disk = two.reopen();
+    cluster.member(3).disk = three.reopen();
+    start(2, 3);
+    write("only on the stale hosts");
+    crash(2, 3);
+    start(1);
+    start(2);
+    cluster.tickUntil(() -> cluster.member(2).node().state() == NodeState.FAILED);
+    start(3);
+    cluster.tickUntil(() -> cluster.member(3).node().state() == NodeState.FAILED);
+
+    Problem problem = problems().get(0);
+    assertThat(problem.kind()).isEqualTo(ProblemKind.STALE_DIRECTORY);
+    assertThat(problem.hosts()).containsExactly(1L, 2L, 3L);
+    assertThat(problem.alternatives())
+        .allMatch(step -> step.loss().contains("are lost"))
+        .map(Step::action)
+        .containsExactly(Action.RECOVER_ALONE, Action.RECOVER_FROM);
+    assertThat(problem.alternatives().get(1)).asString().contains("recover --from 1");
+  }
+
+  @Test
   void groupsOfTheApplicationAreRecoveredOnTheSurvivor() {
     cluster = new TestCluster(3, 2, options -> options.repair(true));
     write("before");

@@ -78,6 +78,14 @@ class OneGroupAdviceTest {
   }
 
   @Test
+  void lostHostsAreReplacedBeforeTheyAreRemoved() {
+    recoverOnHostOne();
+    assertThat(site.only(ProblemKind.HOST_DOWN).alternatives())
+        .map(Step::action)
+        .containsExactly(Action.START_EMPTY, Action.ADD_NEW_HOSTS, Action.REMOVE, Action.REMOVE);
+  }
+
+  @Test
   void theAdviceLeadsBackToFiveVoters() {
     site = new OneGroupSite(5);
     assertThat(toleratedFailures()).isEqualTo(2);

@@ -260,7 +260,7 @@ public final class GroupHealth {
                 + MemberId.text(leader)
                 + " has other entries than those committed here ("
                 + detail
-                + "), so a quorum has lost writes or was restored from a backup. This directory may hold their only copy: keep it, and restart the others on their latest directories. Only if those are gone, stop the cluster, and choose a log with 'wal compare' and 'wal force-membership'"
+                + "), so a quorum has lost writes or was restored from a backup. This directory may hold their only copy: keep it, and restart the others on their latest directories. Only if those are gone, choose whose writes to keep, and recover the group"
                 + Runbook.STALE_DIRECTORY.reference()));
   }
 

@@ -60,6 +60,28 @@ class RecoveryPlannerTest {
   }
 
   @Test
+  void independentRecoveriesAreNotRankedByTheirIndexes() {
+    List<RecoveryPlan.Replica> replicas =
+        LongStream.of(1, 2)
+            .mapToObj(
+                host -> {
+                  Founding own = JOINT.founding().successor(9, host);
+                  return new RecoveryPlan.Replica(
+                      host, own, new EntryId(2, own.index()), own.index(), "");
+                })
+            .toList();
+    for (RecoveryPlan.Replica source : replicas) {
+      List<Long> voters = List.of(source.host());
+      RecoveryPlan plan =
+          new RecoveryPlan(
+              1, source.host(), source.founding(), replicas, List.of(), voters, List.of());
+      assertThat(plan.warnings())
+          .anyMatch(line -> line.contains("has entries that the source lacks"))
+          .noneMatch(line -> line.contains("Recover from host"));
+    }
+  }
+
+  @Test
   void aStoredReplicaHasCommittedItsSnapshot() {
     RecoveredLog installed = RecoveredLog.fresh(new SnapshotMetadata(new EntryId(1, 9), JOINT));
     assertThat(ReplicaReport.ofStored(new MemberId(1, 100), installed).commit()).isEqualTo(9);
