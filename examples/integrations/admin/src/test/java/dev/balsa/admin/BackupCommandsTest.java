@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import dev.balsa.raft.backup.BackupWriter;
 import dev.balsa.raft.node.RaftHost;
-import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.remote.Authorizer;
@@ -49,8 +48,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(300)
 class BackupCommandsTest {
@@ -223,35 +220,35 @@ class BackupCommandsTest {
     assertThat(target).doesNotExist();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aServiceOfTheOtherKindDoesNotStartOnARestoredDirectory(boolean isSharded) throws Exception {
-    start(1, isSharded, Authorizer.ALLOW_ALL);
-    long group = isSharded ? 1 : 0;
-    if (isSharded) {
-      run(0, "create 1 --hosts 1");
-    }
-    add(cluster, group, 5);
+  @Test
+  void aServiceWithOneGroupDoesNotStartOnRestoredShards() throws Exception {
+    start(1, true, Authorizer.ALLOW_ALL);
+    run(0, "create 1 --hosts 1");
+    add(cluster, 1, 5);
     run(0, "backup -");
     input = piped.toByteArray();
 
-    assertThatThrownBy(() -> restoreCluster(1, !isSharded))
+    assertThatThrownBy(() -> restoreCluster(1, false))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining(isSharded ? "a backup with shards" : "groups [1] without a catalog");
+        .hasMessageContaining("a backup with shards");
 
-    // The refusal has changed nothing, and ends once the backup's groups have run.
+    // The refusal has changed nothing.
     RaftHost host = restored.host(1).host;
-    if (isSharded) {
-      var shards = Shards.on(host, Codec.LONG, id -> new Total()).supportedVersion(2).start();
-      assertThat(shards.read(1, machine -> machine.total).get()).isEqualTo(5);
-    } else {
-      Total machine = new Total();
-      RaftNode<?> node = host.group(1, machine);
-      assertThat(node.read(() -> machine.total).get()).isEqualTo(5);
-      host.stopGroup(1).get();
-      var shards = Shards.on(host, Codec.LONG, id -> new Total()).supportedVersion(2).start();
-      assertThat(shards.list().get()).isEmpty();
-    }
+    var shards = Shards.on(host, Codec.LONG, id -> new Total()).supportedVersion(2).start();
+    assertThat(shards.read(1, machine -> machine.total).get()).isEqualTo(5);
+  }
+
+  @Test
+  void aRestoredGroupCanBeAdoptedAsAShardAtOnce() throws Exception {
+    start(1, false, Authorizer.ALLOW_ALL);
+    add(cluster, 0, 5);
+    run(0, "backup -");
+    input = piped.toByteArray();
+
+    restoreCluster(1, true);
+    var shards = restored.host(1).shards;
+    shards.adopt(1, Set.of(1L)).get();
+    assertThat(shards.read(1, machine -> machine.total).get()).isEqualTo(5);
   }
 
   @Test

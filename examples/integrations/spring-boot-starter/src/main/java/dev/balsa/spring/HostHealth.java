@@ -4,6 +4,8 @@ package dev.balsa.spring;
 import dev.balsa.raft.diagnosis.Diagnosis;
 import dev.balsa.raft.diagnosis.HostReport;
 import dev.balsa.raft.diagnosis.Problem;
+import dev.balsa.raft.model.EntryId;
+import dev.balsa.raft.model.Founding;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.model.Status;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +75,9 @@ final class HostHealth {
             .toList();
     CompletableFuture<?> step =
         behind.isEmpty() && !current.isEmpty()
-            ? hasAllShards().thenAccept(hasAll -> isCaughtUp = hasAll && failed().isEmpty())
+            ? hasAllShards()
+                .thenCombine(hasIdleRestoredGroup(), (hasAll, isIdle) -> hasAll && !isIdle)
+                .thenAccept(hasAll -> isCaughtUp = hasAll && failed().isEmpty())
             : CompletableFuture.allOf(
                 behind.stream().map(this::read).toArray(CompletableFuture<?>[]::new));
     var unused =
@@ -112,6 +117,30 @@ final class HostHealth {
       return CompletableFuture.completedFuture(shards.pendingReplicas().isEmpty());
     }
     return shards.list().thenApply(all -> all.stream().noneMatch(this::isAwaited));
+  }
+
+  /**
+   * A new catalog beside a restored group would serve without the backup's data, so the host waits
+   * until that group is adopted or discarded. A restored group has no founding until it has run.
+   */
+  private CompletableFuture<Boolean> hasIdleRestoredGroup() {
+    if (shards == null || isRestored(main.status().last())) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return host.storedGroups().stream()
+        .filter(id -> id > 0 && id < Shards.CATALOG_GROUP && host.find(id).isEmpty())
+        .findAny()
+        .map(id -> host.inspect(id, Long.MAX_VALUE))
+        .orElse(CompletableFuture.completedFuture(Optional.empty()))
+        .thenApply(
+            stored ->
+                stored
+                    .filter(log -> log.membership().founding().isNone() && isRestored(log.last()))
+                    .isPresent());
+  }
+
+  private static boolean isRestored(EntryId last) {
+    return Founding.generationOf(last.index()) > 0;
   }
 
   private boolean isAwaited(ShardInfo shard) {

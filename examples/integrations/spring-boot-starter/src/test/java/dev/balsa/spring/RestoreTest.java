@@ -3,14 +3,21 @@ package dev.balsa.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.balsa.raft.backup.Backup;
 import dev.balsa.raft.backup.BackupWriter;
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedClient;
+import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.Wal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -29,6 +36,37 @@ class RestoreTest extends Applications {
     await(() -> isReady(context));
     TypedClient<Long, Long> client = context.getBean(TypedClient.class);
     return client.proposeOnce(key, amount).get().value();
+  }
+
+  @Test
+  void shardsBesideARestoredGroupAreNotReadyUntilItIsAdopted() throws Exception {
+    Path file = directory.resolve("backup.tar.gz");
+    try (var old = start(OneGroup.class)) {
+      add(old, "first", 5);
+      old.getBean(RaftNode.class).backup(BackupWriter.to(file));
+    }
+    Path target = directory.resolve("new");
+    String address = FreePorts.address();
+    try (Backup backup = Backup.open(file)) {
+      RaftHost.builder()
+          .self(1)
+          .storage(Wal.in(target.resolve("wal")))
+          .transport(NettyTransport.builder().bind(address).build())
+          .bootstrap(Members.of("1=" + address))
+          .restore(backup)
+          .start()
+          .close();
+    }
+
+    var context = start(WithShards.class, "balsa.data-dir=" + target, "balsa.members=1=" + address);
+    Shards<?, ?, ?> shards = context.getBean(Shards.class);
+    assertThat(shards.list().get()).isEmpty();
+    Thread.sleep(1000); // ten readiness checks
+    assertThat(isReady(context)).isFalse();
+
+    shards.adopt(1, Set.of(1L)).get();
+    await(() -> isReady(context));
+    assertThat(shards.<Long>read(1, machine -> Total.class.cast(machine).total).get()).isEqualTo(5);
   }
 
   @Test

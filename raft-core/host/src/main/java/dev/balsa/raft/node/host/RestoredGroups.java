@@ -47,13 +47,12 @@ final class RestoredGroups {
     } else if (!stored.isEmpty()
         && !stored.contains(id)
         && isUnused(context, stored.iterator().next())) {
-      if (id == CATALOG_GROUP) {
-        throw new IllegalStateException(
-            "the data directory was restored from a backup of groups %s without a catalog, but this service has shards; restore a backup of the whole service into empty directories. To adopt such a group as a shard, run it once before you start Shards"
-                .formatted(stored));
-      }
-      // A host with several groups may have a backup of only some.
-      LOG.warn("group {} starts empty, because the restored backup holds only {}", id, stored);
+      // Not refused: the backup may hold only some of a host's groups, and Shards can adopt one.
+      LOG.warn(
+          "{} starts empty, because the restored backup holds only groups {}{}",
+          id == CATALOG_GROUP ? "the catalog" : "group " + id,
+          stored,
+          id == CATALOG_GROUP ? "; adopt them, or restore a backup of the whole service" : "");
     }
   }
 
