@@ -7,6 +7,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +29,12 @@ record MigrationTrial(SqlDatabase database, Sql original, Path file) {
                 : SqliteSchemaCopy.of(original);
         SqlMigration trial = SqlMigration.trial(database, copy)) {
       try {
+        Set<String> unwritable = unwritableTables(copy).keySet();
         trial.run(migrations);
         database.checkSchema(copy, file);
-        return null;
+        Map<String, String> broken = unwritableTables(copy);
+        broken.keySet().removeAll(unwritable);
+        return broken.values().stream().findFirst().orElse(null);
       } catch (RejectedException e) {
         // CREATE TABLE AS SELECT can violate a constraint just because the tables are empty.
         return trial.hasFilledRows() ? null : e.getMessage();
@@ -39,6 +45,36 @@ record MigrationTrial(SqlDatabase database, Sql original, Path file) {
         return e.getMessage();
       }
     }
+  }
+
+  /**
+   * Why writes fail, by table. SQLite accepts a trigger or foreign key with a wrong name in it. The
+   * next command on that table would then halt the group, after a raise that cannot be undone.
+   */
+  private Map<String, String> unwritableTables(Sql copy) throws SQLException {
+    Map<String, String> reasons = new TreeMap<>();
+    if (database.isH2()) {
+      return reasons;
+    }
+    // A pragma takes effect only outside a transaction. The migration turns foreign keys off.
+    copy.connection().setAutoCommit(true);
+    copy.execute("PRAGMA foreign_keys = ON");
+    for (String table : database.tables(copy)) {
+      try {
+        SqliteImport.prepareWrites(copy, table);
+      } catch (SQLException e) {
+        if (!Sqlite.isContentError(e)) {
+          throw e;
+        }
+        reasons.put(
+            table,
+            "after the migration, a trigger, foreign key or default makes writes to %s fail: %s"
+                .formatted(table, e.getMessage()));
+      }
+    }
+    copy.execute("PRAGMA foreign_keys = OFF");
+    copy.connection().setAutoCommit(false);
+    return reasons;
   }
 
   private Path scratch() {

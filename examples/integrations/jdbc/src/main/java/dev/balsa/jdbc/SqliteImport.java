@@ -161,7 +161,7 @@ record SqliteImport(Schema schema, boolean isTimed, boolean isStrict) {
   }
 
   /** That compiles the table's foreign keys and triggers. */
-  private static void prepareWrites(Sql sql, String table) throws SQLException {
+  static void prepareWrites(Sql sql, String table) throws SQLException {
     String name = SqlText.quote(table);
     List<String> assignments =
         sql.query(

@@ -46,7 +46,7 @@ final class SqliteMigration implements AutoCloseable {
     if (program.usesChanges) { // the EXPLAIN above has reset it
       throw new Violation.Found(Violation.refused("changes() is always 0 here; use count(*)"));
     }
-    if (onlyPrepares) {
+    if (onlyPrepares && !isRebuild(statement)) {
       return;
     }
     dates.pure = isData ? program.onlyPureFunctions : program.pureFunctions;
@@ -69,6 +69,18 @@ final class SqliteMigration implements AutoCloseable {
       connection.removeUpdateListener(check);
     }
     requireOrderedRowids(program);
+  }
+
+  /** A full-text table looks for its content table and columns only when this command runs. */
+  private boolean isRebuild(SqlText statement) throws SQLException {
+    int values = statement.find("VALUES", "(");
+    return values >= 0
+        && statement.string(values + 2).equalsIgnoreCase("rebuild")
+        && statement.name(values - 2).equals(statement.writtenTable())
+        && !sql.strings(
+                "SELECT name FROM pragma_table_list(?) WHERE type = 'virtual'",
+                statement.writtenTable())
+            .isEmpty();
   }
 
   /** Once a table has the largest rowid, SQLite picks the next at random. */

@@ -109,7 +109,7 @@ class MigrationTest {
       delimiter = '|',
       value = {
         "sqlite|DELETE FROM teams",
-        "sqlite|DROP TABLE teams",
+        "sqlite|DROP TABLE teams; CREATE TABLE teams (id INTEGER PRIMARY KEY)",
         "sqlite|ALTER TABLE users ADD COLUMN age INTEGER NOT NULL",
         "sqlite|ALTER TABLE users ADD COLUMN age INTEGER DEFAULT 0 CHECK (age > 0)",
         "sqlite|ALTER TABLE users ADD COLUMN seen TEXT DEFAULT CURRENT_TIMESTAMP",
@@ -274,6 +274,10 @@ class MigrationTest {
         "sqlite|ALTER TABLE users ADD COLUMN email TEXT|duplicate column",
         "sqlite|ALTER TABLE users ADD COLUMN login TEXT UNIQUE|UNIQUE",
         "sqlite|CREATE TABLE mails (address TEXT REFERENCES users (email))|foreign key mismatch",
+        "sqlite|CREATE TABLE mails (owner INTEGER REFERENCES usres (id))|writes to mails fail",
+        "sqlite|CREATE TRIGGER added AFTER INSERT ON users BEGIN UPDATE users SET nmae = 1; END|nmae",
+        "sqlite|CREATE VIRTUAL TABLE f USING fts5(nmae, content=users); INSERT INTO f (f) VALUES ('rebuild')|rebuild",
+        "sqlite|DROP TABLE teams|writes to users fail",
         "h2|UPDATE users SET nmae = 1|NMAE",
         "h2|DROP TABLE missing|MISSING",
         "h2|DELETE FROM users WHERE id = ?|no parameters",
@@ -320,6 +324,15 @@ class MigrationTest {
                 "UPDATE shares SET part = part + 1")));
     test.raiseVersion(2);
     assertThat(rows("SELECT part FROM shares")).containsExactly("3");
+  }
+
+  @Test
+  void aTableThatWasUnwritableBeforeDoesNotRefuseTheRaise() {
+    database = SqlDatabase.sqlite();
+    List<String> steps = List.of("CREATE TABLE unused (owner INTEGER REFERENCES missing (id))");
+    Migration migration = Migration.sql(2, "CREATE TABLE more (id INTEGER)");
+    test = TestMachine.start(Codec.STRING, () -> new Scripted(database, steps, migration));
+    assertThat(test.apply("INSERT INTO more VALUES (1)")).isEqualTo(1);
   }
 
   @Test

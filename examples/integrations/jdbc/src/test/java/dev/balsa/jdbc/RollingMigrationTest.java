@@ -191,17 +191,17 @@ class RollingMigrationTest {
         plain.execute(step);
       }
       plain.execute("CREATE TABLE only_in_the_file (id INTEGER)");
-      plain.execute("INSERT INTO authors VALUES (1, 'ann@example.org')");
-      plain.execute("INSERT INTO posts VALUES (1, 1, 'hello'), (2, 9, 'an orphan')");
+      plain.execute("INSERT INTO authors VALUES (1, 'ann@example.org'), (2, 'ann@example.org')");
+      plain.execute("INSERT INTO posts VALUES (1, 1, 'hello'), (2, 2, 'by the duplicate')");
       plain.commit();
     }
     code = () -> new Scripted(database, STEPS, secondVersion("DROP TABLE only_in_the_file"));
     nodes.put(1, builder(1).bootstrapFromState(Members.of("1=" + address(1)), file).start());
     assertThat(rows(1, POSTS)).hasSize(2);
     join(2);
-    assertThatThrownBy(() -> raise(1)).hasMessageContaining("posts has a row without a parent");
+    assertThatThrownBy(() -> raise(1)).hasMessageContaining("one_email");
 
-    call(1, "DELETE FROM posts WHERE id = 2");
+    call(1, "DELETE FROM authors WHERE id = 2");
     raise(1);
     assertMigrated(1, 1);
     assertMigrated(2, 1);
