@@ -74,7 +74,9 @@ record HistoryRules(ServiceRules service, GroupView group) {
   private Step[] withoutSuccessor() {
     List<Long> fenced = group.hosts(each -> group.details(each).isFenced());
     Step reinstate = group.step(Action.REINSTATE_LOGS, fenced);
-    return fenced.isEmpty() || group.hasLeader()
+    // A catalog that has a leader lifts the fence of a reinstated shard by itself.
+    boolean isLifted = group.shard != null && service.hasCatalogLeader;
+    return fenced.isEmpty() || group.hasLeader() || isLifted
         ? new Step[0]
         : new Step[] {group.lastResort(reinstate, "the writes since the recovery are lost")};
   }

@@ -44,6 +44,10 @@ record OutageRules(ServiceRules service, GroupView group) {
     causes.forEach(cause -> alternatives.addAll(cause.alternatives()));
     List<Long> cutOff = group.cutOff();
     List<Long> down = out.stream().filter(service::isDown).toList();
+    List<Long> reinstated = group.hosts(this::isReinstatedWhileRunning);
+    if (!reinstated.isEmpty()) {
+      steps.add(group.step(Action.RESTART_HOSTS, reinstated));
+    }
     if (!cutOff.isEmpty()) {
       steps.add(group.step(Action.CONNECT_HOSTS, cutOff));
     } else if (steps.isEmpty()) {
@@ -55,6 +59,14 @@ record OutageRules(ServiceRules service, GroupView group) {
     }
     String detail = causes.isEmpty() ? "no election succeeds" : "see " + causes.get(0).name();
     service.found.add(new Problem(NO_QUORUM, List.of(group.id), out, detail, steps, alternatives));
+  }
+
+  /** A replica that has heard from a successor does not vote again until it restarts. */
+  private boolean isReinstatedWhileRunning(ReplicaReport replica) {
+    return group.shard != null
+        && group.shard.founding().equals(replica.founding())
+        && group.details(replica).superseded().stream()
+            .anyMatch(copy -> copy.founding().equals(replica.founding()));
   }
 
   /** How many more voters can fail before the group stops; 0 also if it has stopped. */

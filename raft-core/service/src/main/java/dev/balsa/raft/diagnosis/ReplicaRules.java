@@ -41,6 +41,26 @@ record ReplicaRules(ServiceRules service, GroupView group) {
     }
   }
 
+  /** Without shards, a member keeps its old founding until it has the recovered state. */
+  void findSupersededMembers() {
+    for (ReplicaReport each : group.all) {
+      List<Long> host = List.of(each.host());
+      if (!group.isSuperseded(each) || !group.members().contains(each.host()) || each.leads()) {
+        continue;
+      }
+      if (each.isOff()) {
+        group.add(REPLICA_FAILED, host, "", group.step(Action.RESTART_HOSTS, host));
+      } else {
+        group.add(
+            REPAIRING,
+            host,
+            "it needs the recovered state",
+            group.step(Action.WAIT, host),
+            group.step(Action.CONNECT_HOSTS, host));
+      }
+    }
+  }
+
   boolean findHalt() {
     List<ReplicaReport> halted =
         group.current.stream()

@@ -152,6 +152,7 @@ final class ServiceRules {
     new OutageRules(this, group)
         .findOutageOrElection(List.copyOf(found.subList(first, found.size())));
     if (group.hasLeader() && shard == null && group.id != Shards.CATALOG_GROUP) {
+      replicas.findSupersededMembers();
       placement.findUnpromotedLearners();
     } else if (group.hasLeader() && hasCatalogLeader) {
       placement.findTooFewReplicas();

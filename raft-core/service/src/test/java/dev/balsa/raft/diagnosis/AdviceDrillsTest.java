@@ -124,6 +124,10 @@ class AdviceDrillsTest {
         .map(Step::action)
         .containsExactly(Action.RECOVER_ALONE, Action.RECOVER_FROM);
     assertThat(problem.alternatives().get(1)).asString().contains("recover --from 1");
+
+    RaftHost kept = cluster.member(1).host;
+    await(kept.recover(await(kept.planRecovery(1, 1))));
+    assertThat(only(ProblemKind.REPLICA_FAILED).hosts()).containsExactly(2L, 3L);
   }
 
   @Test

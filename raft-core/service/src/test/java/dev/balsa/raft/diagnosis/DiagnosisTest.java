@@ -353,6 +353,41 @@ class DiagnosisTest {
   }
 
   @Test
+  void aReplicaThatWasReinstatedAfterItMetItsSuccessorIsRestarted() {
+    ShardReport row = new ShardReport(7, "READY", THREE, 0, FOUNDING, 0, List.of());
+    List<HostReport> reports =
+        THREE.stream()
+            .map(
+                id -> {
+                  ReplicaReport shard = replica(7, id, THREE, false, "no-leader");
+                  Optional<OldCopy> superseded = Optional.of(shard.asCopy()).filter(any -> id > 1);
+                  ReplicaDetails details =
+                      new ReplicaDetails(
+                          7,
+                          true,
+                          false,
+                          false,
+                          false,
+                          List.of(),
+                          EntryId.ZERO,
+                          List.of(),
+                          superseded);
+                  return new HostReport(
+                      id,
+                      List.of(replica(CATALOG_GROUP, id, THREE, true), shard),
+                      List.of(row),
+                      THREE,
+                      CatalogReport.NONE,
+                      List.of(details),
+                      List.of());
+                })
+            .toList();
+    assertThat(only(Diagnosis.of(reports, List.of())).next())
+        .returns(Step.Action.RESTART_HOSTS, Step::action)
+        .returns(List.of(2L, 3L), Step::hosts);
+  }
+
+  @Test
   void aFailedSqlMigrationIsSkippedWithoutALoss() {
     ReplicaReport halted = replica(1, 1, List.of(1L), true, "group-halted");
     ReplicaDetails details =

@@ -86,6 +86,14 @@ class OneGroupAdviceTest {
   }
 
   @Test
+  void aMemberWithoutTheRecoveredStateIsNotHealthy() {
+    recoverOnHostOne();
+    site.cutAllLinks();
+    site.start(2, 3);
+    assertThat(site.only(ProblemKind.REPAIRING).hosts()).containsExactly(2L, 3L);
+  }
+
+  @Test
   void theAdviceLeadsBackToFiveVoters() {
     site = new OneGroupSite(5);
     assertThat(toleratedFailures()).isEqualTo(2);

@@ -142,7 +142,12 @@ class SupersededReplicasTest {
             "balsa-admin discard 7 --host 3");
 
     hosts.await(hosts.on(1).reinstateReplica(SHARD, 2));
-    hosts.run(15_000);
+    for (int i = 0; i < 30; i++) {
+      assertThat(problems())
+          .flatMap(Problem::alternatives)
+          .noneMatch(step -> step.action() == Step.Action.REINSTATE_LOGS);
+      hosts.run(500);
+    }
     assertThat(hosts.propose(2, new Leases.Add(1))).isEqualTo(36);
     assertThat(problems())
         .map(each -> each.kind().severity())
