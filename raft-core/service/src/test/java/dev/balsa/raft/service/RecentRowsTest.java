@@ -29,6 +29,10 @@ class RecentRowsTest {
     return index % 5 == 0 ? null : index;
   }
 
+  private static String describe(Applied<Long> applied) {
+    return applied + " " + applied.rejection + " " + applied.openedSession;
+  }
+
   /** Mostly commands near each session's front, so that they repeat, overtake and acknowledge. */
   private static Operation next(Random random, SessionRows rows, long[] fronts) {
     int session = 1 + random.nextInt(3);
@@ -68,11 +72,7 @@ class RecentRowsTest {
       Applied<Long> expected = apply(eager, operation, index);
       eager.rows.recent.flush();
 
-      assertThat(apply(lazy, operation, index))
-          .usingRecursiveComparison()
-          .ignoringFields("clock")
-          .withEqualsForType((a, b) -> a.toString().equals(b.toString()), RejectedException.class)
-          .isEqualTo(expected);
+      assertThat(describe(apply(lazy, operation, index))).isEqualTo(describe(expected));
       assertThat(lazy.rows.bytes()).isEqualTo(eager.rows.bytes());
       if (index % 80 == 0) {
         lazy.rows.takeChanges().forEach((key, value) -> database.compute(key, (k, old) -> value));
