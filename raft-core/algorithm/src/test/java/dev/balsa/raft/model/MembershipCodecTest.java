@@ -104,8 +104,11 @@ class MembershipCodecTest {
     Membership recovered = TestNode.boundVoters(1).at(ID).withBranch(BRANCH);
     byte[] bytes = MembershipCodec.encode(recovered);
     assertThat(MembershipCodec.decode(ID, bytes)).isEqualTo(recovered);
-    ByteBuffer.wrap(bytes).putInt(bytes.length - 20, Integer.MAX_VALUE);
-    assertThatThrownBy(() -> MembershipCodec.decode(ID, bytes)).hasMessageContaining("a branch of");
+    for (int count : new int[] {-1, Integer.MAX_VALUE}) {
+      ByteBuffer.wrap(bytes).putInt(bytes.length - 20, count);
+      assertThatThrownBy(() -> MembershipCodec.decode(ID, bytes))
+          .hasMessageContaining("a branch of");
+    }
   }
 
   @Test
