@@ -906,6 +906,11 @@ public final class RawNode {
     return new SnapshotMetadata(new EntryId(log.termOf(index), index), raft.membershipAt(index));
   }
 
+  /** The term of the entry at this index; -1 if it is compacted or beyond the end of the log. */
+  public long termOf(long index) {
+    return raft.log().termOf(index);
+  }
+
   public Status status() {
     RaftLog log = raft.log();
     return new Status(

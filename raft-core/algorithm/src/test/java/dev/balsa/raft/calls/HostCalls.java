@@ -70,6 +70,7 @@ final class HostCalls {
       add("formerIncarnation/1", raw -> raw.formerIncarnation(id));
       add("isCaughtUp/1", raw -> raw.isCaughtUp(id));
       add("isRepairing/1", raw -> raw.isRepairing(id));
+      add("termOf/1", raw -> raw.termOf(id));
       add("canSnapshotAt/1", raw -> raw.canSnapshotAt(id));
     }
   }

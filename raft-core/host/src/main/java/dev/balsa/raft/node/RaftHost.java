@@ -318,6 +318,10 @@ public final class RaftHost implements AutoCloseable {
    * safe to repeat, and the source continues after a crash. Fails with {@link RefusedException} if
    * the replicas have changed since the plan, and with {@link OutcomeUnknownException} if the
    * source fails or stops answering.
+   *
+   * <p>An unreachable voter that returns takes the recovered state, as a learner. From feature
+   * level 5 on, it keeps its own if that may hold acknowledged writes which the source lacked,
+   * until you call {@link RaftNode#replaceState} on it.
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
     return host.recovery().recover(plan);

@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -87,43 +89,31 @@ record HistoryRules(ServiceRules service, GroupView group) {
       return false; // The shards that it has missed are unexpected replicas.
     }
     List<OldCopy> copies = new ArrayList<>();
+    Set<Long> ahead = new TreeSet<>();
     if (group.shard != null) {
       List<Long> live = group.liveCopies(group.shard);
       service.copiesOf(group.id).stream()
           .filter(copy -> live.contains(copy.host()))
           .forEach(copies::add);
     } else {
-      group.all.stream()
-          .filter(each -> group.isSuperseded(each) && !isReplaced(each))
-          .forEach(each -> copies.add(each.asCopy()));
+      for (ReplicaReport each : group.all) {
+        if (group.isSuperseded(each) && !decidesItself(each)) {
+          copies.add(each.asCopy());
+        } else if (group.isSuperseded(each) && each.has(TWO_HISTORIES)) {
+          ahead.add(each.host());
+        }
+      }
     }
-    List<Long> ahead = withLaterWrites(copies);
+    ahead.addAll(withLaterWrites(copies));
     if (!ahead.isEmpty()) {
-      addChoice(ahead);
-      return true;
+      addChoice(List.copyOf(ahead));
     }
-    // The recovery's plan has shown what the hosts that took part would lose.
-    List<Long> replaced =
-        withLaterWrites(
-            group.all.stream()
-                .filter(each -> group.details(group.latest).absentVoters().contains(each.host()))
-                .flatMap(each -> group.details(each).superseded().stream())
-                .toList());
-    if (!replaced.isEmpty()) {
-      Step forget = group.step(Action.FORGET_WRITES, replaced);
-      group.add(
-          TWO_HISTORIES,
-          replaced,
-          "these replicas set their state aside, and take the recovered one",
-          group.step(Action.REPEAT_WRITES, replaced),
-          forget.losing("writes that were not repeated are lost"));
-    }
-    return false;
+    return !ahead.isEmpty();
   }
 
-  /** A member that has met the recovered group takes its state before an operator can choose. */
-  private boolean isReplaced(ReplicaReport old) {
-    return group.members().contains(old.host()) && group.details(old).superseded().isPresent();
+  /** A member compares its whole log with the recovered state's, and reports what it keeps. */
+  private boolean decidesItself(ReplicaReport old) {
+    return group.members().contains(old.host()) && group.details(old).hasMetSuccessor();
   }
 
   /** The hosts of those copies that a recovery has left behind, and that may have more writes. */
@@ -137,7 +127,7 @@ record HistoryRules(ServiceRules service, GroupView group) {
         .filter(
             copy ->
                 copy.isComparableTo(branch)
-                    ? copy.hasCommandsAfter(branch)
+                    ? copy.mayHaveCommandsAfter(branch)
                     : 2 * old.stream().filter(each -> copy.voters().contains(each.host())).count()
                         > copy.voters().size())
         .map(OldCopy::host)
@@ -151,7 +141,12 @@ record HistoryRules(ServiceRules service, GroupView group) {
     List<Step> choices = new ArrayList<>();
     if (group.shard == null) {
       choices.add(group.lastResort(group.step(Action.REINSTATE_LOGS, old), newLoss));
-      choices.add(group.step(Action.EMPTY_HOSTS, old).losing(oldLoss));
+      for (long host : old) {
+        boolean canFetch =
+            group.all.stream().anyMatch(at -> at.host() == host && decidesItself(at));
+        Action giveUp = canFetch ? Action.REPLACE : Action.EMPTY_HOSTS;
+        choices.add(group.step(giveUp, List.of(host)).losing(oldLoss));
+      }
     } else {
       for (long host : group.bestCopies(group.shard)) {
         if (old.contains(host)) {

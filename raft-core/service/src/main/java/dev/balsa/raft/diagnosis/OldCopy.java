@@ -25,9 +25,11 @@ record OldCopy(long group, long host, Founding founding, EntryId last, List<Long
         && Founding.generationOf(branch.index()) == Founding.generationOf(founding.index());
   }
 
-  /** Whether it has more entries after this one than elections explain, at one for each term. */
-  boolean hasCommandsAfter(EntryId branch) {
-    return last.term() >= branch.term()
-        && last.index() - branch.index() > last.term() - branch.term();
+  /** Whether it may have more entries after this one than elections explain, at one per term. */
+  boolean mayHaveCommandsAfter(EntryId branch) {
+    long entries = last.index() - branch.index();
+    long terms = last.term() - branch.term();
+    // A shorter log with a later term has replaced the source's last entries by an unknown number.
+    return terms >= 0 && (entries > terms || (terms > 0 && entries <= 0));
   }
 }

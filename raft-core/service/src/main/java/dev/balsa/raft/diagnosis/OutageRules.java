@@ -65,8 +65,7 @@ record OutageRules(ServiceRules service, GroupView group) {
   private boolean isReinstatedWhileRunning(ReplicaReport replica) {
     return group.shard != null
         && group.shard.founding().equals(replica.founding())
-        && group.details(replica).superseded().stream()
-            .anyMatch(copy -> copy.founding().equals(replica.founding()));
+        && group.details(replica).hasMetSuccessor();
   }
 
   /** How many more voters can fail before the group stops; 0 also if it has stopped. */

@@ -9,11 +9,9 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.HaltedEntry;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
-import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.spi.MachineControl;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -25,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  * @param promoting the learners that the leader promotes by itself
  * @param branch the entry from which the latest recovery has continued; zero if not recorded
  * @param absentVoters the voters that did not take part in that recovery
- * @param superseded the copy that this replica was when it learned of a recovery, if it has
+ * @param hasMetSuccessor whether a recovered group has contacted this superseded replica
  */
 @NullMarked
 record ReplicaDetails(
@@ -37,11 +35,10 @@ record ReplicaDetails(
     List<Long> promoting,
     EntryId branch,
     List<Long> absentVoters,
-    Optional<OldCopy> superseded) {
+    boolean hasMetSuccessor) {
   /** For a replica that does not run, or whose host has an older release. */
   static final ReplicaDetails NONE =
-      new ReplicaDetails(
-          0, false, false, false, false, List.of(), EntryId.ZERO, List.of(), Optional.empty());
+      new ReplicaDetails(0, false, false, false, false, List.of(), EntryId.ZERO, List.of(), false);
 
   static ReplicaDetails of(RaftNode<?> node) {
     Status status = node.status();
@@ -60,13 +57,7 @@ record ReplicaDetails(
         members.members().stream().filter(Member::autoPromote).map(Member::id).toList(),
         members.branch().last(),
         listOf(members.branch().absentVoters()),
-        node.supersededLog().map(log -> copyOf(node, log)));
-  }
-
-  private static OldCopy copyOf(RaftNode<?> node, StoredLog log) {
-    Membership members = log.membership();
-    return new OldCopy(
-        node.group(), node.self().id(), members.founding(), log.last(), listOf(members.voters()));
+        node.hasMetSuccessor());
   }
 
   private static List<Long> listOf(IdSet ids) {

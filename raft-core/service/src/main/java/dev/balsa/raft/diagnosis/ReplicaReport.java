@@ -116,6 +116,7 @@ record ReplicaReport(
     List<String> problems = node.problems();
     found.addIfIn(problems, ProblemKind.SUPERSEDED_REPLICA, withoutAdvice(conflict));
     found.addIfIn(problems, ProblemKind.TWO_FOUNDINGS, "");
+    found.addIfIn(problems, ProblemKind.TWO_HISTORIES, "");
     found.add(ProblemKind.DISK_FULL, status.storageFull(), "");
     if (state == NodeState.FAILED && halt != null) {
       // The command and the exception may show clients' data, so they are left out.

@@ -38,11 +38,8 @@ public record Step(Action action, List<Long> groups, List<Long> hosts, long numb
     START_EMPTY("if only the disks are lost, start %s empty with join, and skip the rest"),
     ADD_NEW_HOSTS(
         "unless you have replaced %s, first start new hosts with join, and run 'balsa-admin add ID PEER_ADDRESS --client-address REMOTE_ADDRESS --promote' for each"),
-    REPEAT_WRITES(
-        "read the state that was set aside (kept-*) on %s, and repeat the missing writes"),
-    FORGET_WRITES("restart %s one at a time, which ends this report"),
     REINSTATE_LOGS(
-        "stop all hosts, run 'wal reinstate DIR' on %s, and start the others only empty"),
+        "stop all hosts, run 'wal reinstate DIR' on %s, start the others only empty, and restart the clients"),
     FREE_SPACE("free disk space on %s"),
     CHECK_DISK("check the disk of %s; the log there names the fault"),
     DEPLOY_FIX("restart %s with corrected code; 'balsa-admin halted' shows the exception"),

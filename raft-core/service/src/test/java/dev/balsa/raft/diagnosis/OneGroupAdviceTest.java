@@ -27,42 +27,6 @@ class OneGroupAdviceTest {
   }
 
   @Test
-  void anAbandonedRecoveryThatReplacesAcknowledgedWritesIsCritical() {
-    recoverOnHostOne();
-    site.kill(1);
-    site.start(2, 3);
-    site.write(1);
-    site.start(1);
-
-    Problem problem = site.problems().get(0);
-    assertThat(problem.kind()).isEqualTo(ProblemKind.TWO_HISTORIES);
-    assertThat(problem.isCritical()).isTrue();
-    assertThat(problem.hosts()).containsExactly(2L, 3L);
-    assertThat(problem.next()).returns(Action.REPEAT_WRITES, Step::action).returns("", Step::loss);
-    assertThat(problem.alternatives()).singleElement().asString().contains("are lost");
-  }
-
-  @Test
-  void bothHistoriesAreOfferedWhileTheOldOneIsIntact() {
-    recoverOnHostOne();
-    site.kill(1);
-    site.start(2, 3);
-    site.write(1);
-    site.kill(2, 3);
-    site.start(1);
-    site.cluster.tick(40);
-    List.of(2L, 3L).forEach(id -> site.change(MembershipChange.none().remove(id)));
-    site.start(2, 3);
-
-    assertThat(site.problems())
-        .filteredOn(problem -> problem.kind() == ProblemKind.TWO_HISTORIES)
-        .flatMap(Problem::alternatives)
-        .allMatch(step -> step.loss().contains("are lost"))
-        .map(Step::action)
-        .containsExactly(Action.REINSTATE_LOGS, Action.EMPTY_HOSTS);
-  }
-
-  @Test
   void anOldMajorityThatHasOnlyElectedALeaderIsPromotedAgain() {
     recoverOnHostOne();
     site.kill(1);

@@ -12,6 +12,7 @@ import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
 import dev.balsa.raft.node.TestMember;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -110,8 +111,26 @@ final class OneGroupSite {
     return old;
   }
 
+  void restart(long id) {
+    mount(id, cluster.member(id).disk.reopen());
+  }
+
   MemoryLogEngine empty(long id) {
     return mount(id, TestCluster.disk(id, ++incarnation));
+  }
+
+  /** Goes back to the old history on these hosts, as the step {@code REINSTATE_LOGS} says. */
+  void reinstate(List<Long> old) throws IOException {
+    cluster.all().forEach(member -> kill(member.id));
+    for (TestMember member : cluster.all()) {
+      if (old.contains(member.id)) {
+        MemoryLogEngine disk = member.disk.reopen();
+        disk.store(disk.directoryState().superseded(List.of()));
+        mount(member.id, disk);
+      } else {
+        empty(member.id);
+      }
+    }
   }
 
   void cutAllLinks() {
@@ -181,7 +200,7 @@ final class OneGroupSite {
       case START_HOSTS ->
           startable.stream().anyMatch(id -> step.hosts().isEmpty() || step.hosts().contains(id));
       case MOUNT_DATA, FIND_WRONG_DATA -> step.hosts().stream().anyMatch(unmounted::containsKey);
-      case CHOOSE_HISTORY, REINSTATE_LOGS, REPEAT_WRITES -> false;
+      case CHOOSE_HISTORY, REINSTATE_LOGS -> false;
       default -> true;
     };
   }
@@ -205,8 +224,8 @@ final class OneGroupSite {
               .filter(unmounted::containsKey)
               .forEach(id -> mount(id, unmounted.remove(id)));
       case START_EMPTY, EMPTY_HOSTS -> hosts.forEach(this::empty);
-      case RESTART_HOSTS, FORGET_WRITES ->
-          hosts.forEach(id -> mount(id, cluster.member(id).disk.reopen()));
+      case RESTART_HOSTS -> hosts.forEach(this::restart);
+      case REPLACE -> attempt(cluster.member(hosts.get(0)).node().replaceState());
       case CONNECT_HOSTS -> cluster.network.healAll();
       case FREE_SPACE -> hosts.forEach(id -> cluster.member(id).disk.makeRoom());
       case RECOVER -> recover();

@@ -136,7 +136,7 @@ final class Advice {
       case START_HOSTS ->
           step.hosts().stream()
               .anyMatch(id -> startable.contains(id) || !world.member(id).hasStopped());
-      case CHOOSE_HISTORY, REPEAT_WRITES -> false;
+      case CHOOSE_HISTORY -> false;
       case MOUNT_DATA, FIND_WRONG_DATA -> step.hosts().stream().anyMatch(remounts::containsKey);
       case DEPLOY_FIX -> effects.containsKey(Action.DEPLOY_FIX);
       case RESTORE_SHARD -> backups.exists();
@@ -156,8 +156,7 @@ final class Advice {
       case START_HOSTS ->
           hosts.stream().filter(each -> startable.remove(each.id())).forEach(Server::switchOn);
       case STOP_HOSTS -> hosts.forEach(Server::retire);
-      case RESTART_HOSTS, DEPLOY_FIX, FORGET_WRITES ->
-          hosts.forEach(each -> each.crash(CrashMode.KEEP_ALL));
+      case RESTART_HOSTS, DEPLOY_FIX -> hosts.forEach(each -> each.crash(CrashMode.KEEP_ALL));
       case MOUNT_DATA, FIND_WRONG_DATA ->
           ids.stream().filter(remounts::containsKey).map(remounts::remove).forEach(Runnable::run);
       case RECOVER -> step.groups().forEach(each -> recover(each, 0));

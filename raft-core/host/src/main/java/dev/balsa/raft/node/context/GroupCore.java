@@ -300,6 +300,10 @@ public final class GroupCore {
     return raw.status();
   }
 
+  public long termOf(long index) {
+    return raw.termOf(index);
+  }
+
   public SnapshotMetadata snapshotMetadata(long index) {
     return raw.snapshotMetadata(index);
   }

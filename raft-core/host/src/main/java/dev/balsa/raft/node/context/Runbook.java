@@ -13,6 +13,7 @@ import org.jspecify.annotations.NullMarked;
 public enum Runbook {
   TWO_FOUNDINGS,
   SUPERSEDED_REPLICA,
+  TWO_HISTORIES,
   NO_QUORUM,
   EMPTIED_HOSTS,
   STALE_DIRECTORY,

@@ -214,9 +214,10 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
     return limit == Limit.REMOVED ? Refusals.removed(last) : health.refusal(limit, otherLeader);
   }
 
-  /** The runbook's names for this replica's founding conflict and failure. For any thread. */
+  /** The runbook's names for this replica's founding conflicts and failure. For any thread. */
   public List<String> problems() {
-    return Stream.of(host.peers().conflicts().problemOf(id()), health.failureProblem())
+    Runbook histories = features.snapshots.keepsUnrecoveredWrites() ? Runbook.TWO_HISTORIES : null;
+    return Stream.of(host.peers().conflicts().problemOf(id()), histories, health.failureProblem())
         .filter(Objects::nonNull)
         .map(Runbook::toString)
         .toList();

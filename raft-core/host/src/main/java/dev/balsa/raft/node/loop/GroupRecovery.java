@@ -8,7 +8,6 @@ import dev.balsa.raft.model.SnapshotMetadata;
 import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.ReplicaCondition.Limit;
 import dev.balsa.raft.node.ReplicaCondition.Use;
-import dev.balsa.raft.node.StoredLog;
 import dev.balsa.raft.node.check.OddReplicas;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
@@ -21,10 +20,7 @@ import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.node.snapshot.GroupSnapshots;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
-import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,11 +48,8 @@ public final class GroupRecovery implements GroupPart {
   private final ApplyLag lag;
   private final Runnable wake;
 
-  /** The successor for which the state is, or is being, set aside. */
-  private Founding keptFor = Founding.NONE;
-
-  /** The log with which this replica has last met a successor. Any thread reads it. */
-  private volatile @Nullable StoredLog supersededLog;
+  /** The successor for which the state is, or is being, set aside. Any thread reads it. */
+  private volatile Founding keptFor = Founding.NONE;
 
   private boolean isKeeping;
   private boolean isCopying;
@@ -89,9 +82,9 @@ public final class GroupRecovery implements GroupPart {
     return core.successor();
   }
 
-  /** See {@code RaftNode.supersededLog}. For any thread. */
-  public Optional<StoredLog> supersededLog() {
-    return Optional.ofNullable(supersededLog);
+  /** Whether a message of this founding's successor has arrived. For any thread. */
+  public boolean hasMetSuccessorOf(Founding own) {
+    return keptFor.supersedes(own);
   }
 
   /** Whether this replica takes part in the elections of its founding. */
@@ -181,7 +174,6 @@ public final class GroupRecovery implements GroupPart {
           group.id(),
           status().last());
       keptFor = successor;
-      supersededLog = new StoredLog(status().membership(), status().last(), List.of());
       wake.run();
       if (snapshots.durable() == null) {
         isKeeping = true;

@@ -124,6 +124,9 @@ public final class StateReplacement implements GroupPart {
       refuse(obstacle);
     } else if (group.health().stateFence().reason() != null) {
       end(ask -> ask.succeed(null));
+    } else if (snapshots.keepsUnrecoveredWrites() && status.leader() != 0) {
+      // Another founding answers no question, but its leader has already offered its state.
+      repair.discard(REQUESTED, this::onRecorded);
     } else {
       query = open(CAN_SUPPLY, status.self().id(), status.hardState().commit());
       long timeout = context.options.requestTimeout().dividedBy(context.options.tick());

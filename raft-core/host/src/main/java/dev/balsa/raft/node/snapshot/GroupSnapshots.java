@@ -532,6 +532,11 @@ public final class GroupSnapshots implements GroupPart {
     return fetcher.isFetching();
   }
 
+  /** Whether it declines a recovered group's state; see {@link UnrecoveredWrites}. Any thread. */
+  public boolean keepsUnrecoveredWrites() {
+    return fetcher.unrecovered.areKept();
+  }
+
   /** A fetched snapshot is on its way to the state machine. */
   void onRestoring(SnapshotMetadata snapshot) {
     clearFailures();

@@ -41,6 +41,7 @@ final class SnapshotFetcher {
   private final BooleanSupplier isTaking;
   private final Runnable onEnded;
   private final Backoff pause;
+  final UnrecoveredWrites unrecovered;
 
   /** Null if the state is in memory. */
   private final @Nullable DurableMachine durable;
@@ -92,6 +93,7 @@ final class SnapshotFetcher {
     this.isTaking = isTaking;
     this.onEnded = onEnded;
     this.pause = new Backoff(context.options.electionTicks());
+    this.unrecovered = new UnrecoveredWrites(core);
   }
 
   boolean isFetching() {
@@ -145,6 +147,9 @@ final class SnapshotFetcher {
   /** Begins the fetch that waits, if the store is free. */
   void maybeFetch() {
     if (wanted == null || isTaking.getAsBoolean() || isFetching || failed != null) {
+      return;
+    }
+    if (unrecovered.forbidFetch(wanted.snapshot().membership())) {
       return;
     }
     if (isPausingForRejection()) {
