@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.zip.DeflaterOutputStream;
@@ -360,18 +359,9 @@ class DiagnosisTest {
             .map(
                 id -> {
                   ReplicaReport shard = replica(7, id, THREE, false, "no-leader");
-                  Optional<OldCopy> superseded = Optional.of(shard.asCopy()).filter(any -> id > 1);
                   ReplicaDetails details =
                       new ReplicaDetails(
-                          7,
-                          true,
-                          false,
-                          false,
-                          false,
-                          List.of(),
-                          EntryId.ZERO,
-                          List.of(),
-                          superseded);
+                          7, true, false, false, false, List.of(), EntryId.ZERO, List.of(), id > 1);
                   return new HostReport(
                       id,
                       List.of(replica(CATALOG_GROUP, id, THREE, true), shard),
@@ -391,8 +381,7 @@ class DiagnosisTest {
   void aFailedSqlMigrationIsSkippedWithoutALoss() {
     ReplicaReport halted = replica(1, 1, List.of(1L), true, "group-halted");
     ReplicaDetails details =
-        new ReplicaDetails(
-            1, false, false, false, true, List.of(), EntryId.ZERO, List.of(), Optional.empty());
+        new ReplicaDetails(1, false, false, false, true, List.of(), EntryId.ZERO, List.of(), false);
     HostReport report =
         new HostReport(
             1,
