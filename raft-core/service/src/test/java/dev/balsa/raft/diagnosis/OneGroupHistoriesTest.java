@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Voters that a recovery of one group has left out return, with or without later writes. */
 class OneGroupHistoriesTest {
-  private final OneGroupSite site = new OneGroupSite(3);
+  private OneGroupSite site = new OneGroupSite(3);
 
   private void leadOn(long id) {
     site.cluster.tickUntilDone(site.cluster.leader().node().transferLeadership(id));
@@ -87,6 +87,7 @@ class OneGroupHistoriesTest {
         .containsExactly(Action.REINSTATE_LOGS, Action.REPLACE, Action.REPLACE);
     assertThat(site.cluster.member(2).machine().commands()).isEqualTo(old);
     assertThat(site.cluster.member(2).node().problems()).contains("two-histories");
+    assertThat(site.cluster.member(2).disk.snapshots().keptIntact()).hasSize(1);
 
     int before = site.acknowledged.size();
     site.write(2);
@@ -146,6 +147,23 @@ class OneGroupHistoriesTest {
   }
 
   @Test
+  void aCandidateKeepsALastWriteWhoseCommitItHasNotStored() {
+    site = new OneGroupSite(3, options -> options.preVote(false));
+    leadOn(2);
+    site.kill(1);
+    site.write(1);
+    site.kill(2);
+    site.restart(3);
+    site.cluster.tick(70);
+    assertThat(site.cluster.member(3).status().hardState().votedFor()).isEqualTo(3);
+    site.kill(3);
+    site.start(1);
+    recoverOnHostOne();
+    site.start(3);
+    choice(3L);
+  }
+
+  @Test
   void aMajorityKeepsWhatItHasAcknowledgedBehindAPartition() {
     leadOn(2);
     for (long other = 2; other <= 3; other++) {
@@ -196,15 +214,114 @@ class OneGroupHistoriesTest {
         .containsExactly(Action.REINSTATE_LOGS, Action.EMPTY_HOSTS);
   }
 
+  private void assertReturnUnasked(long... ids) {
+    site.start(ids);
+    site.only(ProblemKind.TOO_FEW_REPLICAS);
+    site.follow();
+    assertThat(site.givenUp).isEmpty();
+  }
+
+  private void compactLogs() {
+    site.running().forEach(each -> site.cluster.tickUntilDone(each.node().takeSnapshot()));
+    site.cluster.tick(20);
+  }
+
+  @Test
+  void writesAreFoundInACompactedLog() {
+    site = new OneGroupSite(3, options -> options.trailingEntries(0));
+    recoverOnHostOne();
+    site.kill(1);
+    site.start(2, 3);
+    site.write(1);
+    site.restart(2);
+    site.restart(3);
+    site.write(0);
+    compactLogs();
+    site.start(1);
+    choice(2L, 3L);
+  }
+
+  @Test
+  void aMajorityThatHasOnlyElectedLeadersTakesTheRecoveredState() {
+    abandonRecovery(0);
+    assertReturnUnasked();
+  }
+
+  @Test
+  void aMemberThatHasReturnedTakesLaterSnapshots() {
+    site = new OneGroupSite(3, options -> options.trailingEntries(0));
+    recoverOnHostOne();
+    assertReturnUnasked(2, 3);
+    leadOn(1);
+    site.kill(3);
+    site.write(3);
+    compactLogs();
+    site.start(3);
+    site.cluster.tick(70);
+    assertAllHave(site.acknowledged);
+  }
+
+  @Test
+  void aVoterThatTookPartLosesWhatThePlanHasShown() {
+    site = new OneGroupSite(5);
+    leadOn(2);
+    site.kill(1);
+    site.write(3);
+    site.kill(2, 4, 5);
+    site.start(1);
+    site.cluster.tick(70);
+    RaftHost host = site.cluster.member(1).host;
+    site.cluster.tickUntilDone(host.planRecovery(1, 1).thenCompose(host::recover));
+    site.cluster.tick(70);
+    assertThat(site.cluster.member(3).machine().commands()).containsExactly("w1", "w2", "w3");
+  }
+
+  @Test
+  void aLeaderKeepsWhatItHasCommitted() {
+    leadOn(2);
+    site.kill(1);
+    site.write(3);
+    site.kill(2, 3);
+    site.start(1);
+    recoverOnHostOne();
+    site.start(2);
+    choice(2L);
+  }
+
+  @Test
+  void entriesOfAnEarlierTermThanTheSourcesWereNeverAcknowledged() {
+    site = new OneGroupSite(5);
+    leadOn(2);
+    site.kill(1, 4, 5);
+    for (int i = 0; i < 20; i++) {
+      var unused = site.cluster.member(2).node().propose(Tally.command("unacknowledged"));
+    }
+    site.cluster.tick(2);
+    site.kill(2, 3);
+    site.start(1, 4, 5);
+    site.write(1);
+    site.kill(4, 5);
+    recoverOnHostOne();
+    assertReturnUnasked(2, 3, 4, 5);
+  }
+
+  @Test
+  void anEmptiedMemberTakesTheStateAfterTwoRecoveries() {
+    recoverOnHostOne();
+    site.start(3);
+    site.cluster.tick(70);
+    site.change(MembershipChange.none().promote(3));
+    recoverOnHostOne();
+    site.empty(2);
+    assertReturnUnasked(3);
+  }
+
   @Test
   void aFormerLeaderWithOnlyUnacknowledgedEntriesTakesTheRecoveredState() {
     appendAlone(2, 20);
     site.kill(2);
     site.start(1);
     recoverOnHostOne();
-    site.start(2, 3);
-    site.only(ProblemKind.TOO_FEW_REPLICAS);
-    site.follow();
-    assertThat(site.givenUp).isEmpty();
+    assertReturnUnasked(2, 3);
   }
 }

@@ -8,6 +8,7 @@ import dev.balsa.raft.diagnosis.Step.Action;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.NodeOptions;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.TestCluster;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
@@ -51,7 +53,11 @@ final class OneGroupSite {
   private int writes;
 
   OneGroupSite(int size) {
-    cluster = new TestCluster(size, 1, options -> options.repair(true));
+    this(size, options -> {});
+  }
+
+  OneGroupSite(int size, Consumer<NodeOptions.Builder> changes) {
+    cluster = new TestCluster(size, 1, options -> changes.accept(options.repair(true)));
     founders =
         Members.of(
             LongStream.rangeClosed(1, size).mapToObj(id -> id + "=m" + id).toArray(String[]::new));

@@ -241,9 +241,13 @@ public final class GroupRecovery implements GroupPart {
     Runnable work =
         () -> {
           try {
-            copyFile(from, to);
-            if (setsAside) {
-              context.storage.snapshots().setAsideIntact(group.id(), to.id());
+            SnapshotStore store = context.storage.snapshots();
+            if (!setsAside) {
+              copyFile(from, to);
+            } else if (!store.isSetAside(group.id(), to.id())) {
+              // Once, or a replica that waits for the operator would add a copy at every start.
+              copyFile(from, to);
+              store.setAsideIntact(group.id(), to.id());
             }
             group.post(
                 () -> {
