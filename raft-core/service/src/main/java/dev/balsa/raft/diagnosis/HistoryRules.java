@@ -89,26 +89,34 @@ record HistoryRules(ServiceRules service, GroupView group) {
       return false; // The shards that it has missed are unexpected replicas.
     }
     List<OldCopy> copies = new ArrayList<>();
-    Set<Long> ahead = new TreeSet<>();
+    Set<Long> ahead = new TreeSet<>(declining());
     if (group.shard != null) {
       List<Long> live = group.liveCopies(group.shard);
       service.copiesOf(group.id).stream()
           .filter(copy -> live.contains(copy.host()))
           .forEach(copies::add);
     } else {
-      for (ReplicaReport each : group.all) {
-        if (group.isSuperseded(each) && !decidesItself(each)) {
-          copies.add(each.asCopy());
-        } else if (group.isSuperseded(each) && each.has(TWO_HISTORIES)) {
-          ahead.add(each.host());
-        }
-      }
+      group.all.stream()
+          .filter(each -> group.isSuperseded(each) && !decidesItself(each))
+          .forEach(each -> copies.add(each.asCopy()));
     }
     ahead.addAll(withLaterWrites(copies));
     if (!ahead.isEmpty()) {
       addChoice(List.copyOf(ahead));
     }
     return !ahead.isEmpty();
+  }
+
+  /**
+   * The members that decline the recovered state. A shard has them after {@code RaftHost.recover},
+   * which does not tell the catalog to stop them.
+   */
+  private List<Long> declining() {
+    return group.all.stream()
+        .filter(each -> group.shard == null || group.shard.isOn(each.host()))
+        .filter(each -> group.isSuperseded(each) && decidesItself(each) && each.has(TWO_HISTORIES))
+        .map(ReplicaReport::host)
+        .toList();
   }
 
   /** A member compares its whole log with the recovered state's, and reports what it keeps. */
@@ -153,7 +161,10 @@ record HistoryRules(ServiceRules service, GroupView group) {
           choices.add(group.lastResort(group.step(Action.REINSTATE, List.of(host)), newLoss));
         }
       }
-      old.forEach(host -> choices.add(group.step(Action.DISCARD, List.of(host)).losing(oldLoss)));
+      for (long host : old) {
+        Action giveUp = declining().contains(host) ? Action.REPLACE : Action.DISCARD;
+        choices.add(group.step(giveUp, List.of(host)).losing(oldLoss));
+      }
     }
     Step choose = group.step(Action.CHOOSE_HISTORY, old);
     group.add(TWO_HISTORIES, old, "", choose, choices.toArray(Step[]::new));

@@ -10,6 +10,7 @@ import dev.balsa.raft.diagnosis.Problem;
 import dev.balsa.raft.diagnosis.ProblemKind;
 import dev.balsa.raft.diagnosis.Step;
 import dev.balsa.raft.model.Status;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RecoveryPlan;
 import dev.balsa.raft.node.RefusedException;
@@ -159,6 +160,36 @@ class SupersededReplicasTest {
     assertThat(abandonRecovery(() -> {}))
         .map(Problem::kind)
         .containsExactly(ProblemKind.UNEXPECTED_REPLICA, ProblemKind.TOO_FEW_REPLICAS);
+  }
+
+  @Test
+  void aCatalogCopyWithLaterEntriesTakesTheRecoveredState() {
+    abandonRecovery(() -> hosts.await(hosts.on(2).create(8, Set.of(2L, 3L))));
+    assertThat(hosts.on(2).catalog().condition()).isSameAs(ReplicaCondition.HEALTHY);
+    assertThat(hosts.on(3).catalog().condition()).isSameAs(ReplicaCondition.HEALTHY);
+  }
+
+  @Test
+  void replicasThatDeclineARecoveryWhichBypassedTheCatalogAreReported() {
+    crash(1);
+    hosts.propose(2, new Leases.Add(5));
+    hosts.propose(2, new Leases.Add(6));
+    crash(2, 3);
+    start(1);
+    RaftHost host = hosts.running.get(1L);
+    hosts.await(host.recover(hosts.await(host.planRecovery(SHARD, 0))));
+    start(2, 3);
+    hosts.run(10_000);
+    assertThat(problems())
+        .flatMap(Problem::alternatives)
+        .map(Step::text)
+        .containsExactly("balsa-admin replace 2 --group 7", "balsa-admin replace 3 --group 7");
+
+    for (long id = 2; id <= 3; id++) {
+      hosts.await(hosts.on(id).replaceReplica(SHARD));
+      hosts.run(4_000);
+      assertThat(hosts.running.get(id).find(SHARD).orElseThrow().problems()).isEmpty();
+    }
   }
 
   @Test
