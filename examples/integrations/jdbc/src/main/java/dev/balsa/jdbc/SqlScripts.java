@@ -42,7 +42,8 @@ final class SqlScripts {
    */
   static List<String> ofMigration(
       SqlDatabase database, int version, List<String> sources, List<SqlText> definitions) {
-    List<SqlText> texts = sources.stream().map(source -> withoutMarks(database, source)).toList();
+    List<SqlText> texts = new ArrayList<>();
+    sources.forEach(source -> addSeparated(database, withoutMarks(database, source), texts));
     List<SqlText> statements = texts.stream().flatMap(text -> text.statements().stream()).toList();
     SqlText affected = affectedByPragma(statements, definitions, /* runsActions= */ false);
     if (affected != null) {
@@ -60,6 +61,24 @@ final class SqlScripts {
       statements = statements.subList(count, statements.size());
     }
     return result;
+  }
+
+  /**
+   * {@link SqlText#statements} takes columns named trigger and begin for the start of a trigger's
+   * body, and SQLite would skip the statements after them without an error. Logged migrations must
+   * keep that split, so the text is cut there before it is logged.
+   */
+  private static void addSeparated(SqlDatabase database, SqlText text, List<SqlText> texts) {
+    for (SqlText statement : text.statements()) {
+      int end = statement.find(";");
+      boolean isTrigger = statement.has(statement.isAny(1, "TEMP", "TEMPORARY") ? 2 : 1, "TRIGGER");
+      if (!isTrigger && end >= 0 && end < statement.size() - 1) {
+        texts.add(database.parse(text.source.substring(0, statement.start(end))));
+        addSeparated(database, database.parse(text.source.substring(statement.end(end))), texts);
+        return;
+      }
+    }
+    texts.add(text);
   }
 
   /** Files that were joined have one in the middle. In a string it is data. */

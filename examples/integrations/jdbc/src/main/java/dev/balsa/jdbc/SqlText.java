@@ -214,7 +214,10 @@ final class SqlText {
     return new SqlText(source, tokens.subList(Math.min(from, to), to));
   }
 
-  /** The statements between semicolons. The body of a trigger stays in one piece. */
+  /**
+   * The statements between semicolons. The body of a trigger stays in one piece. Must never change,
+   * because each member splits logged migrations with it.
+   */
   List<SqlText> statements() {
     List<SqlText> statements = new ArrayList<>();
     boolean isInBody = false;

@@ -50,6 +50,17 @@ class SqlScriptsTest {
     assertColumn(start(sqlite, file.formatted(TABLES + "; " + ADD)));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CREATE TABLE jobs (trigger TEXT, begin INT); %s",
+        "BEGIN; CREATE TABLE a (trigger, begin); CREATE INDEX i ON a (trigger, begin);"
+            + " %s; CREATE TRIGGER g AFTER INSERT ON a BEGIN SELECT 1; SELECT 2; END; COMMIT;"
+      })
+  void theStatementsAfterColumnsNamedTriggerAndBeginRun(String file) {
+    assertColumn(start(SqlDatabase.sqlite(), TABLES, Migration.sql(2, file.formatted(ADD))));
+  }
+
   @Test
   void h2AcceptsATransactionAndAByteOrderMark() {
     assertColumn(
