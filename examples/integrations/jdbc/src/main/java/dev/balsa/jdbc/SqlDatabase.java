@@ -81,9 +81,6 @@ public abstract class SqlDatabase {
     Files.deleteIfExists(file);
   }
 
-  /** Called after a commit, to give the space of deleted rows back to the file system. */
-  void reclaim(Sql sql) throws SQLException {}
-
   /** Opens or creates the database. */
   abstract Sql connect(Path file) throws IOException, SQLException;
 

@@ -93,8 +93,16 @@ final class SqliteCheckpointer implements AutoCloseable {
     return isDraining && running.isDone();
   }
 
-  /** Called after each commit, before the next transaction reads anything. */
+  /**
+   * Called after each commit, before the next transaction reads anything. It also gives the space
+   * of deleted rows back to the file system.
+   */
   void afterCommit() throws SQLException {
+    if (SqliteSpace.reclaim(writer)) {
+      // SQLite would skip this checkpoint beside another, and an idle group starts no later one.
+      running.join();
+      writer.execute("PRAGMA wal_checkpoint(PASSIVE)");
+    }
     long fileBytes = file.toFile().length();
     if (background == null && !isUnsupported && fileBytes >= MIN_FILE_BYTES) {
       start();

@@ -31,8 +31,12 @@ final class SqliteSpace {
 
   private SqliteSpace() {}
 
-  /** In a transaction of its own, since under a savepoint each page that moves would be copied. */
-  static void reclaim(Sql sql) throws SQLException {
+  /**
+   * In a transaction of its own, since under a savepoint each page that moves would be copied.
+   *
+   * @return whether the next complete checkpoint will shorten the file
+   */
+  static boolean reclaim(Sql sql) throws SQLException {
     boolean isDue =
         number(sql, "PRAGMA freelist_count") >= MIN_RECLAIMED_PAGES
             && number(sql, "PRAGMA auto_vacuum") != 0;
@@ -40,9 +44,7 @@ final class SqliteSpace {
       sql.execute("PRAGMA incremental_vacuum(" + MAX_RECLAIMED_PAGES + ")");
     }
     sql.commit();
-    if (isDue) {
-      sql.execute("PRAGMA wal_checkpoint(PASSIVE)"); // only this shortens the file
-    }
+    return isDue;
   }
 
   /** Rewrites a closed file that lacks incremental vacuum. After a failure it is used as it is. */

@@ -64,6 +64,22 @@ class SqliteCheckpointerTest {
   }
 
   @Test
+  void deletedRowsOfALargeFileGiveTheirSpaceBackWithoutAFurtherCommit() throws Exception {
+    Replica replica =
+        new Replica(SqlDatabase.sqlite(), new Replica.Log(), directory, false, TABLE).start();
+    try {
+      Path file = directory.resolve("state.sqlite");
+      replica.write("INSERT INTO t VALUES (1, 1, zeroblob(17000000))");
+      assertThat(Files.size(file)).isGreaterThan(17_000_000);
+      // Overwriting the rows starts a background checkpoint, which shuts out any other.
+      replica.write("DELETE FROM t");
+      assertThat(Files.size(file)).isLessThan(1 << 20);
+    } finally {
+      replica.close();
+    }
+  }
+
+  @Test
   void aFailedCheckpointIsReportedAndFailsTheNextCommit() throws Exception {
     Path file = directory.resolve("state.sqlite");
     CompletableFuture<IOException> reported = new CompletableFuture<>();
