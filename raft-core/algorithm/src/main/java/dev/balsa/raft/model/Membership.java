@@ -51,10 +51,16 @@ public record Membership(
    *
    * @param last the end of the source's log; later entries of the old founding were not taken over
    * @param absentVoters the old voters that did not take part
+   * @param bootEpochs for each of them, in order, its last start known at the time; 0 if none was
    */
-  public record Branch(EntryId last, IdSet absentVoters) {
+  public record Branch(EntryId last, IdSet absentVoters, List<Long> bootEpochs) {
     /** The value of a group that has recorded no recovery. */
-    public static final Branch NONE = new Branch(EntryId.ZERO, IdSet.EMPTY);
+    public static final Branch NONE = new Branch(EntryId.ZERO, IdSet.EMPTY, List.of());
+
+    /** Copies the list. */
+    public Branch {
+      bootEpochs = List.copyOf(bootEpochs);
+    }
   }
 
   /** The feature level from which an {@link #originId} is carried over. */

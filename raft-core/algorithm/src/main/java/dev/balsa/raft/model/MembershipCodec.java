@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * The bytes of a {@link Membership}: the payload of a configuration entry, and part of a snapshot's
@@ -58,7 +59,7 @@ public final class MembershipCodec {
     int size = 1 + 1 + 4 + 4 + (leases.isOn() ? 8 + 8 : 0) + (hasOrigin ? 8 : 0);
     Membership.Branch branch = membership.branch();
     boolean hasBranch = !branch.equals(Membership.Branch.NONE);
-    size += hasBranch ? 8 + 8 + 4 + 8 * branch.absentVoters().size() : 0;
+    size += hasBranch ? 8 + 8 + 4 + (8 + 8) * branch.absentVoters().size() : 0;
     for (String stored : Founding.Line.write(membership)) {
       byte[] context = stored.getBytes(StandardCharsets.UTF_8);
       require(context.length <= MAX_CONTEXT_BYTES, "a member's context is too long");
@@ -85,6 +86,7 @@ public final class MembershipCodec {
       out.putLong(branch.last().term()).putLong(branch.last().index());
       out.putInt(branch.absentVoters().size());
       Arrays.stream(branch.absentVoters().toArray()).forEach(out::putLong);
+      branch.bootEpochs().forEach(out::putLong);
     }
     return out.array();
   }
@@ -180,7 +182,8 @@ public final class MembershipCodec {
     require(count >= 0 && count <= MAX_MEMBERS, "a branch of %d voters", count);
     long[] absent = new long[count];
     Arrays.setAll(absent, i -> in.getLong());
-    return new Membership.Branch(last, IdSet.of(absent));
+    List<Long> bootEpochs = LongStream.generate(in::getLong).limit(count).boxed().toList();
+    return new Membership.Branch(last, IdSet.of(absent), bootEpochs);
   }
 
   private static IdSet withFlag(List<Member> members, int[] flags, int flag) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Round trips of any configuration, and bytes that mean harm. */
 class MembershipCodecTest {
   private static final Membership.Branch BRANCH =
-      new Membership.Branch(new EntryId(3, 40), IdSet.of(2, 3));
+      new Membership.Branch(new EntryId(3, 40), IdSet.of(2, 3), List.of(7L, 0L));
   private static final EntryId ID = new EntryId(3, 17);
 
   /** Any configuration of up to eight members with every mixture of roles. */
@@ -105,7 +105,7 @@ class MembershipCodecTest {
     byte[] bytes = MembershipCodec.encode(recovered);
     assertThat(MembershipCodec.decode(ID, bytes)).isEqualTo(recovered);
     for (int count : new int[] {-1, Integer.MAX_VALUE}) {
-      ByteBuffer.wrap(bytes).putInt(bytes.length - 20, count);
+      ByteBuffer.wrap(bytes).putInt(bytes.length - 36, count);
       assertThatThrownBy(() -> MembershipCodec.decode(ID, bytes))
           .hasMessageContaining("a branch of");
     }

@@ -320,8 +320,8 @@ public final class RaftHost implements AutoCloseable {
    * source fails or stops answering.
    *
    * <p>An unreachable voter that returns takes the recovered state, as a learner. From feature
-   * level 5 on, it keeps its own if that may hold acknowledged writes which the source lacked,
-   * until you call {@link RaftNode#replaceState} on it.
+   * level 5 on, it keeps its own if it has gone on to accept writes since the recovery, until you
+   * call {@link RaftNode#replaceState} on it.
    */
   public CompletableFuture<Founding> recover(RecoveryPlan plan) {
     return host.recovery().recover(plan);

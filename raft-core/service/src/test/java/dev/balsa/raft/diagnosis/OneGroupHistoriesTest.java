@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Voters that a recovery of one group has left out return, with or without later writes. */
 class OneGroupHistoriesTest {
@@ -135,45 +137,53 @@ class OneGroupHistoriesTest {
   }
 
   @Test
-  void aFollowerKeepsALastWriteWhoseCommitItHasNotStored() {
-    leadOn(2);
+  void writesAreFoundAfterTheirHostsHaveRestarted() {
+    leadOn(1); // The memory transport connects no two followers.
+    recoverOnHostOne();
     site.kill(1);
+    site.start(2, 3);
     site.write(1);
     site.kill(2, 3);
-    site.start(1);
-    recoverOnHostOne();
-    site.start(3);
-    choice(3L);
+    site.start(1, 2, 3);
+    choice(2L, 3L);
   }
 
-  @Test
-  void aCandidateKeepsALastWriteWhoseCommitItHasNotStored() {
-    site = new OneGroupSite(3, options -> options.preVote(false));
-    leadOn(2);
-    site.kill(1);
-    site.write(1);
-    site.kill(2);
-    site.restart(3);
-    site.cluster.tick(70);
-    assertThat(site.cluster.member(3).status().hardState().votedFor()).isEqualTo(3);
-    site.kill(3);
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, true", "1, false", "2, false"})
+  void writesThatThePlanHasGivenUpDoNotHoldAMemberBack(long leader, boolean sourceRestarts) {
+    leadOn(leader);
+    if (sourceRestarts) {
+      site.kill(1);
+    } else {
+      isolateHostOne();
+    }
+    site.write(3);
+    site.kill(2, 3);
+    site.cluster.network.healAll();
     site.start(1);
     recoverOnHostOne();
-    site.start(3);
-    choice(3L);
+    site.start(2, 3);
+    site.only(ProblemKind.TOO_FEW_REPLICAS);
+  }
+
+  private void isolateHostOne() {
+    for (long other = 2; other <= 3; other++) {
+      site.cluster.network.cut(1, other);
+      site.cluster.network.cut(other, 1);
+    }
   }
 
   @Test
   void aMajorityKeepsWhatItHasAcknowledgedBehindAPartition() {
     leadOn(2);
-    for (long other = 2; other <= 3; other++) {
-      site.cluster.network.cut(1, other);
-      site.cluster.network.cut(other, 1);
-    }
+    isolateHostOne();
     site.cluster.tick(70);
     site.cluster.tickUntilDone(recoveryOnHostOne());
     site.write(1);
     site.cluster.network.healAll();
+    choice(2L, 3L);
+    site.restart(2);
+    site.restart(3);
     choice(2L, 3L);
   }
 
@@ -274,18 +284,6 @@ class OneGroupHistoriesTest {
     site.cluster.tickUntilDone(host.planRecovery(1, 1).thenCompose(host::recover));
     site.cluster.tick(70);
     assertThat(site.cluster.member(3).machine().commands()).containsExactly("w1", "w2", "w3");
-  }
-
-  @Test
-  void aLeaderKeepsWhatItHasCommitted() {
-    leadOn(2);
-    site.kill(1);
-    site.write(3);
-    site.kill(2, 3);
-    site.start(1);
-    recoverOnHostOne();
-    site.start(2);
-    choice(2L);
   }
 
   @Test

@@ -171,14 +171,15 @@ class SupersededReplicasTest {
 
   @Test
   void replicasThatDeclineARecoveryWhichBypassedTheCatalogAreReported() {
-    crash(1);
-    hosts.propose(2, new Leases.Add(5));
-    hosts.propose(2, new Leases.Add(6));
+    hosts.propose(1, new Leases.Add(5));
     crash(2, 3);
-    start(1);
+    hosts.run(4_000);
     RaftHost host = hosts.running.get(1L);
     hosts.await(host.recover(hosts.await(host.planRecovery(SHARD, 0))));
+    crash(1);
     start(2, 3);
+    hosts.propose(2, new Leases.Add(6));
+    start(1);
     hosts.run(10_000);
     assertThat(problems())
         .flatMap(Problem::alternatives)

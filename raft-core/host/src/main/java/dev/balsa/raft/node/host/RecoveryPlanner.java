@@ -21,6 +21,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -175,7 +177,7 @@ record RecoveryPlanner(
   }
 
   /** The source alone votes at first: the others lack the new founding's state. */
-  Membership nextMembers(RecoveryPlan plan, long seed) {
+  Membership nextMembers(RecoveryPlan plan, long seed, LongUnaryOperator bootEpochs) {
     ReplicaReport source = source(plan.source());
     Membership old = source.members();
     Map<Long, Member> members = new TreeMap<>();
@@ -224,20 +226,34 @@ record RecoveryPlanner(
         false,
         old.leaseReads(),
         old.origin(),
-        old.featureLevel() < BRANCH_FEATURE_LEVEL ? Membership.Branch.NONE : branch(source, plan));
+        old.featureLevel() < BRANCH_FEATURE_LEVEL
+            ? Membership.Branch.NONE
+            : branch(source, plan, bootEpochs));
   }
 
-  /** Lets the diagnosis see that a returning replica has more than the source had. */
-  private static Membership.Branch branch(ReplicaReport source, RecoveryPlan plan) {
+  /** Lets a returning voter, and the diagnosis, see that it has gone on since the recovery. */
+  private Membership.Branch branch(
+      ReplicaReport source, RecoveryPlan plan, LongUnaryOperator bootEpochs) {
     Membership old = source.members();
     long[] absent =
         old.members().stream()
             .mapToLong(Member::id)
             .filter(id -> old.isVoter(id) || old.branch().absentVoters().contains(id))
-            .filter(id -> !plan.voters().contains(id))
+            .filter(id -> !plan.voters().contains(id) && !isRival(id, source))
             .toArray();
-    long index = Math.max(source.last().index(), source.commit());
-    return new Membership.Branch(new EntryId(source.last().term(), index), IdSet.of(absent));
+    return new Membership.Branch(
+        new EntryId(source.last().term(), Math.max(source.last().index(), source.commit())),
+        IdSet.of(absent),
+        LongStream.of(absent).map(bootEpochs).boxed().toList());
+  }
+
+  /** Whether this host has another recovered founding, which the operator has decided against. */
+  private boolean isRival(long host, ReplicaReport source) {
+    ReplicaReport report = reports.get(host);
+    return report != null
+        && !report.founding().isNone()
+        && !report.founding().equals(source.founding())
+        && !source.founding().supersedes(report.founding());
   }
 
   private RefusedException refusal(String why) {

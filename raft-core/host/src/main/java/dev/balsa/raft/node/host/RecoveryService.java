@@ -113,12 +113,9 @@ public final class RecoveryService {
           }
           found.requireCurrent(plan);
           long seed = self.incarnation() ^ context.clock.nanoTime();
-          follow(
-              plan,
-              new Order(
-                      plan.sourceReplica().last(), found.nextTerm(), found.nextMembers(plan, seed))
-                  .encode(),
-              result);
+          Membership next = found.nextMembers(plan, seed, peers.reports()::bootEpoch);
+          Order order = new Order(plan.sourceReplica().last(), found.nextTerm(), next);
+          follow(plan, order.encode(), result);
         };
     surveyAll(plan.group(), result, begin);
     return result;

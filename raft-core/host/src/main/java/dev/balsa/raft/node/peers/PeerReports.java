@@ -17,9 +17,14 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class PeerReports {
   private record Report(
-      long incarnation, int featureLevel, boolean isReplacement, boolean statesStage) {}
+      long incarnation,
+      long bootEpoch,
+      int featureLevel,
+      boolean isReplacement,
+      boolean statesStage) {}
 
-  private static final Report NONE = new Report(0, Handshake.UNKNOWN_FEATURE_LEVEL, false, false);
+  private static final Report NONE =
+      new Report(0, 0, Handshake.UNKNOWN_FEATURE_LEVEL, false, false);
 
   private final Map<Long, Report> reports = new LinkedHashMap<>(16, 0.75f, true);
 
@@ -29,6 +34,7 @@ public final class PeerReports {
         peer.id(),
         new Report(
             peer.incarnation(),
+            handshake.bootEpoch(),
             handshake.featureLevel(),
             handshake.isReplacement(),
             handshake.stage() != Handshake.Stage.UNKNOWN));
@@ -40,6 +46,11 @@ public final class PeerReports {
   /** 0 if the peer has not connected. */
   public synchronized long incarnation(long id) {
     return reports.getOrDefault(id, NONE).incarnation;
+  }
+
+  /** That of the peer's last handshake; 0 if it has not connected. */
+  public synchronized long bootEpoch(long id) {
+    return reports.getOrDefault(id, NONE).bootEpoch;
   }
 
   /** The highest level that the peer supports; negative if that is unknown. */

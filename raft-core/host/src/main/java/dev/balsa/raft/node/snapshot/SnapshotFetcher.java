@@ -93,7 +93,7 @@ final class SnapshotFetcher {
     this.isTaking = isTaking;
     this.onEnded = onEnded;
     this.pause = new Backoff(context.options.electionTicks());
-    this.unrecovered = new UnrecoveredWrites(core);
+    this.unrecovered = new UnrecoveredWrites(core, context.identity.bootEpoch());
   }
 
   boolean isFetching() {

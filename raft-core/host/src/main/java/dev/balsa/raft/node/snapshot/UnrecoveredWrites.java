@@ -10,15 +10,15 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.sched.HostLogger;
+import java.util.Arrays;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a voter that has missed a recovery from taking the recovered state, if its log may hold
- * acknowledged writes that the recovered group lacks. Only the operator can say which side is real.
- *
- * <p>Nothing is stored: after a restart, the same log and the next offer give the same answer.
+ * Keeps a voter that has missed a recovery from taking the recovered state, if it may have
+ * acknowledged writes since. Only the operator can say which side is real. Writes from before the
+ * recovery do not count, because the operator has accepted their loss with the plan.
  *
  * <p><b>Threads.</b> The loop's, except for {@link #areKept}.
  */
@@ -27,21 +27,19 @@ final class UnrecoveredWrites {
   private static final Logger LOG = LoggerFactory.getLogger(HostLogger.NAME);
 
   private final GroupCore core;
+  private final long bootEpoch;
+  private final EntryId lastAtStart;
 
-  /** The last index that counts as committed, whatever commit index was stored. */
-  private final long possibleCommit;
+  /** Whether an earlier run has met the recovered group, and has not taken its state. */
+  private final boolean wasFenced;
 
   private volatile boolean areKept;
 
-  UnrecoveredWrites(GroupCore core) {
+  UnrecoveredWrites(GroupCore core, long bootEpoch) {
     this.core = core;
-    // The stored commit index lags by one write. But a leader that loses its quorum appends entries
-    // that never commit, and those that did commit are also on a follower, which keeps them.
-    Status start = core.status();
-    boolean hasLed =
-        start.hardState().votedFor() == start.self().id()
-            && start.hardState().term() == start.last().term();
-    this.possibleCommit = hasLed ? 0 : start.last().index();
+    this.bootEpoch = bootEpoch;
+    this.lastAtStart = core.status().last();
+    this.wasFenced = !core.successor().isNone();
   }
 
   /** Whether the last snapshot offer has been declined. */
@@ -58,7 +56,7 @@ final class UnrecoveredWrites {
             && own.group() != CATALOG_GROUP
             && offered.founding().supersedes(own.membership().founding())
             && offered.branch().absentVoters().contains(own.self().id())
-            && mayHaveWritesAfter(offered.branch().last(), own);
+            && mayHaveWritesAfter(lastBefore(offered.branch(), own), own);
     if (keeps && !areKept) {
       LOG.error(
           "member {}: group {} was recovered from entry {} without this replica, whose log ends at {} and may hold acknowledged writes that the group lacks. It keeps its log and state until you choose a side{}",
@@ -72,13 +70,30 @@ final class UnrecoveredWrites {
     return keeps;
   }
 
-  private boolean mayHaveWritesAfter(EntryId branch, Status own) {
+  /** The last entry that is taken to be older than the recovery. */
+  private EntryId lastBefore(Membership.Branch branch, Status own) {
+    int position = Arrays.binarySearch(branch.absentVoters().toArray(), own.self().id());
+    long known = branch.bootEpochs().get(position);
+    // In its first run since then, a member has written nothing else. If its epoch is not known,
+    // the
+    // recovering host was down itself, which explains a shorter log.
+    boolean wasDown = !wasFenced && (known == 0 || bootEpoch == known + 1);
+    boolean isAhead =
+        !isInOwnFounding(branch.last(), own) || lastAtStart.compareTo(branch.last()) > 0;
+    return wasDown && isAhead ? lastAtStart : branch.last();
+  }
+
+  private static boolean isInOwnFounding(EntryId entry, Status own) {
     long founded = own.membership().founding().index();
-    if (Founding.generationOf(branch.index()) != Founding.generationOf(founded)) {
+    return Founding.generationOf(entry.index()) == Founding.generationOf(founded);
+  }
+
+  private boolean mayHaveWritesAfter(EntryId branch, Status own) {
+    if (!isInOwnFounding(branch, own)) {
       return true; // It has missed two recoveries, and only the last one is recorded.
     }
-    // The source has no entry of a later term, and only the first entry of a term is no write.
-    // Indexes cannot be compared there, because the source's last entries may have been replaced.
+    // Only the first entry of a term is no write. Indexes cannot be compared across terms, because
+    // a later leader may have replaced the source's last entries.
     long index = own.last().index();
     long term = own.last().term();
     while (term > branch.term()) {
@@ -88,7 +103,7 @@ final class UnrecoveredWrites {
       }
       term = before;
     }
-    long commit = Math.max(possibleCommit, own.hardState().commit());
-    return term == branch.term() && Math.min(index, commit) > branch.index();
+    // A leader that has lost its quorum appends entries that it never acknowledges.
+    return term == branch.term() && Math.min(index, own.hardState().commit()) > branch.index();
   }
 }
