@@ -258,6 +258,36 @@ class OneGroupHistoriesTest {
   }
 
   @Test
+  void aMemberThatHasOnlyCaughtUpWithTheSourceTakesTheRecoveredState() {
+    leadOn(1);
+    site.kill(3);
+    site.write(3);
+    abandonRecovery(0);
+    assertReturnUnasked();
+  }
+
+  @Test
+  void aMemberThatWasDownDuringTwoRecoveriesTakesTheRecoveredState() {
+    recoverOnHostOne();
+    site.start(3);
+    site.cluster.tick(70);
+    site.change(MembershipChange.none().promote(3));
+    recoverOnHostOne();
+    assertReturnUnasked(2, 3);
+  }
+
+  @Test
+  void aLeaderThatWasCutOffWithOnlyUnacknowledgedEntriesTakesTheRecoveredState() {
+    appendAlone(2, 20);
+    isolateHostOne();
+    site.start(1);
+    site.cluster.tick(70);
+    site.cluster.tickUntilDone(recoveryOnHostOne());
+    site.cluster.network.healAll();
+    assertReturnUnasked(3);
+  }
+
+  @Test
   void aMemberThatHasReturnedTakesLaterSnapshots() {
     site = new OneGroupSite(3, options -> options.trailingEntries(0));
     recoverOnHostOne();
