@@ -87,6 +87,8 @@ class FollowTheAdviceTest {
     add(8, 100);
     hosts.destroy(3);
     hosts.start(3);
+    // Its peer port opens first, and no lossy step is advised before it has reported.
+    awaitStatus(it -> it.out().contains("3 of 3 hosts answer"));
 
     List<String> commands = follow("shard-lost", "all writes since the backup are lost");
 
