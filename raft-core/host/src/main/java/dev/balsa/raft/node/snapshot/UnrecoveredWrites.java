@@ -74,9 +74,8 @@ final class UnrecoveredWrites {
   private EntryId lastBefore(Membership.Branch branch, Status own) {
     int position = Arrays.binarySearch(branch.absentVoters().toArray(), own.self().id());
     long known = branch.bootEpochs().get(position);
-    // In its first run since then, a member has written nothing else. If its epoch is not known,
-    // the
-    // recovering host was down itself, which explains a shorter log.
+    // A member that was stopped for the recovery has written nothing between then and its next
+    // start. If its epoch is unknown, the recovering host was down, which explains a shorter log.
     boolean wasDown = !wasFenced && (known == 0 || bootEpoch == known + 1);
     boolean isAhead =
         !isInOwnFounding(branch.last(), own) || lastAtStart.compareTo(branch.last()) > 0;
