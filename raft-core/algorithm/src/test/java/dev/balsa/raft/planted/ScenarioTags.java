@@ -49,18 +49,33 @@ public final class ScenarioTags {
 
   /** The names of the classes with each tag, sorted. */
   public static Map<String, TreeSet<String>> classesByTag() {
+    return classesByTag(MODULES.stream().map(root()::resolve).toList());
+  }
+
+  static Map<String, TreeSet<String>> classesByTag(List<Path> modules) {
     Map<String, TreeSet<String>> found = new TreeMap<>();
-    for (String module : MODULES) {
-      try (Stream<Path> files = Files.walk(root().resolve(module))) {
-        files
-            .filter(file -> file.toString().replace('\\', '/').contains("src/test/java"))
-            .filter(file -> file.toString().endsWith(".java"))
-            .forEach(file -> addTags(file, found));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
+    modules.forEach(module -> addTagsBelow(module, found));
     return found;
+  }
+
+  private static void addTagsBelow(Path directory, Map<String, TreeSet<String>> found) {
+    try (Stream<Path> entries = Files.list(directory)) {
+      for (Path entry : entries.toList()) {
+        String path = entry.toString().replace('\\', '/');
+        if (path.contains("src/test/java") && path.endsWith(".java")) {
+          addTags(entry, found);
+        } else if (Files.isDirectory(entry) && !isOutput(entry)) {
+          addTagsBelow(entry, found);
+        }
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Other modules build and run tests meanwhile, so the files in these come and go. */
+  private static boolean isOutput(Path directory) {
+    return directory.endsWith("target") || directory.getFileName().toString().startsWith(".");
   }
 
   private static void addTags(Path file, Map<String, TreeSet<String>> found) {
