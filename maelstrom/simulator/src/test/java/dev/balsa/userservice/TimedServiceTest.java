@@ -19,6 +19,7 @@ import dev.balsa.raft.simulator.SimulationReport;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TimedServiceTest {
@@ -102,6 +103,7 @@ class TimedServiceTest {
   }
 
   @Test
+  @Tag("slow")
   void deadlinesFireBySimulatedTimeAndTheVersionIsRaised() {
     Alarms service = new Alarms();
     SimulationReport report =

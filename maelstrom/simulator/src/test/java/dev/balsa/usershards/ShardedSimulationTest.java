@@ -54,6 +54,7 @@ class ShardedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void aDurableServiceThatAddsAColumnPassesAndItsSeedReplays() {
     ShardedSimulation<Long> simulation =
         ShardedSimulation.of(new DurableLeases.Service(2, false))
@@ -197,6 +198,7 @@ class ShardedSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void findsANewCommandThatIsSentBeforeTheRaise() {
     LeaseService withoutSince =
         new LeaseService() {

@@ -317,6 +317,7 @@ class MovedEntriesTest {
   @ParameterizedTest
   @EnumSource(CrashMode.class)
   @Tag("W21")
+  @Tag("slow")
   void nothingIsLostWhereverThePowerFailsWhileEntriesMove(CrashMode mode) throws IOException {
     int stopped = 0;
     int runs = 0;

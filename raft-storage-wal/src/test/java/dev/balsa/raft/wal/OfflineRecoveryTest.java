@@ -48,6 +48,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -591,6 +592,7 @@ class OfflineRecoveryTest {
   }
 
   @Test
+  @Tag("slow")
   void everyCrashLeavesAWholeLogOrOneThatTheSameCommandFinishes() throws IOException {
     SimulatedFileSystem intact = files;
     Random random = new Random(1);

@@ -110,6 +110,7 @@ class PowerCutTest {
   @Tag("W19")
   @Tag("W20")
   @Tag("W21")
+  @Tag("slow")
   void nothingAcknowledgedIsLostWhereverThePowerFails(CrashMode mode) throws IOException {
     int stopped = 0;
     int runs = 0;

@@ -139,6 +139,7 @@ class RecycledSegmentsTest {
   @ParameterizedTest
   @EnumSource(CrashMode.class)
   @Tag("W21")
+  @Tag("slow")
   void nothingIsLostWhereverThePowerFailsAroundARecycling(CrashMode mode) throws IOException {
     int stopped = 0;
     int recycling = 0;
@@ -215,6 +216,7 @@ class RecycledSegmentsTest {
   /** The write ended at any byte, and after it stands what another segment left there. */
   @Test
   @Tag("W6")
+  @Tag("slow")
   void aTornWriteOverOldRecordsIsTrimmedAtEveryByte() throws IOException {
     create();
     Random random = new Random(9);

@@ -34,6 +34,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -165,6 +166,7 @@ class RestoreTest {
 
   @ParameterizedTest
   @EnumSource(names = {"LOSE_ALL", "KEEP_ALL", "KEEP_PREFIX"})
+  @Tag("slow")
   void aRestoreThatIsKilledAtAnyFileOperationCanBeRepeated(CrashMode mode) throws IOException {
     Backup backup = backup(40, 3);
     newDisks();

@@ -34,6 +34,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -231,6 +232,7 @@ class FailureReportingTest {
   }
 
   @Test
+  @Tag("slow")
   void closeReturnsWhileAnEventLoopIsBlocked() throws Exception {
     EventLoopGroup loops =
         closedLater(new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory()));

@@ -236,6 +236,7 @@ class RemovedMemberTest {
   }
 
   @Test
+  @Tag("slow")
   void removedMemberIsRefusedAlsoAfterCompactionAndRestart() throws Exception {
     stop(3);
     assertThat(fetch(member(3), addresses.get(3L), 1, 1)).isNull();
@@ -277,6 +278,7 @@ class RemovedMemberTest {
   }
 
   @Test
+  @Tag("slow")
   void connectionAcceptedWithoutALeaderIsClosedOnceThereIsOne() throws Exception {
     stop(3);
     removeThree(1);

@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -86,6 +87,7 @@ class SharedThreadTest {
   }
 
   @Test
+  @Tag("slow")
   void aNodeThatIsStuckInItsListenerReleasesItsPort() throws Exception {
     CompletableFuture<Void> release = new CompletableFuture<>();
     try {

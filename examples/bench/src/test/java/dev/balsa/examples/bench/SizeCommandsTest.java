@@ -84,6 +84,7 @@ class SizeCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void checkFindsTheReplicasEqualWhileClientsWrite() {
     int status = run("check", "--dir=" + directory, "--megabytes=2", "--runs=1", "--json");
     assertThat(status).as(err.toString()).isZero();

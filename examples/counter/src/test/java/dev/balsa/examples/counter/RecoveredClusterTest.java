@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,7 @@ class RecoveredClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void aSurvivorGrowsBackAndTheClusterMoves() throws Exception {
     Members first = Members.of("1=" + FreePorts.address());
     RaftNode<Long> founder = start("log1", "state1", 1, first, each -> each.bootstrap(first));

@@ -43,6 +43,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -212,6 +213,7 @@ class AdminToolTest {
   }
 
   @Test
+  @Tag("slow")
   void administersShards() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1,2,3");
@@ -243,6 +245,7 @@ class AdminToolTest {
   }
 
   @Test
+  @Tag("slow")
   void recoversAndResizesOneGroupAtATime() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1");
@@ -284,6 +287,7 @@ class AdminToolTest {
   }
 
   @Test
+  @Tag("slow")
   void skipsTheCommandThatHaltsAShard() throws Exception {
     start(true);
     run(0, "create 7 --hosts 1,2,3");

@@ -175,6 +175,7 @@ class BackupCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void restoresOneLostShardAndThenAllShards() throws Exception {
     start(3, true, Authorizer.ALLOW_ALL);
     run(0, "create 7 --hosts 3");

@@ -24,6 +24,7 @@ import picocli.CommandLine;
 class EndpointsTest {
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  @Tag("slow")
   void aChannelThatReconnectsResumesNoSession(String version, @TempDir Path directory)
       throws Exception {
     TestCa ca = new TestCa(directory);

@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -137,6 +138,7 @@ class MigrationTest {
         "h2|ALTER TABLE users ALTER COLUMN email INTEGER",
         "h2|ALTER TABLE users ADD CONSTRAINT low CHECK (id < 2)"
       })
+  @Tag("slow")
   void rowsThatDoNotFitRefuseTheRaise(String kind, String statement) {
     startWithRows(kind);
     test.restart(code(Migration.sql(2, "CREATE TABLE more (id INTEGER)", statement)));

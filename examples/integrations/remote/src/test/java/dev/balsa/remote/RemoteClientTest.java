@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RemoteClientTest extends RemoteFixture {
@@ -56,6 +57,7 @@ class RemoteClientTest extends RemoteFixture {
   }
 
   @Test
+  @Tag("slow")
   void eachCommandRunsOnceWhileItsShardMovesAndTheOnlySeedStops() throws Exception {
     var shards = cluster.start(directory, 3, true, server -> server).host(3).shards;
     shards.create(7, Set.of(2L)).get();

@@ -43,12 +43,14 @@ import java.util.stream.Stream;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RemoteServerTest extends RemoteFixture {
   private static final Target ALL = Target.getDefaultInstance();
 
   @Test
+  @Tag("slow")
   void onlyTrustedCertificatesConnectAndOnlyAdminsAdminister() throws Exception {
     TestCa members = new TestCa(directory);
     TestCa clients = new TestCa(directory);

@@ -115,6 +115,7 @@ class PodsTest extends Applications {
   }
 
   @Test
+  @Tag("slow")
   void aMajorityOfEmptyFoundersWaitsAndAnEmptiedOneGetsItsStateBack() throws Exception {
     run(0);
     run(1);
@@ -159,6 +160,7 @@ class PodsTest extends Applications {
   }
 
   @Test
+  @Tag("slow")
   void emptiedFoundersDoNotFoundAgainBesideALaterPod() throws Exception {
     String founders = "balsa.pods.founders=1";
     run(0, founders);

@@ -29,6 +29,7 @@ import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.ssl.SslBundle;
@@ -82,6 +83,7 @@ class TlsTest extends Applications {
   }
 
   @Test
+  @Tag("slow")
   void pemAndPkcs12BundlesProtectBothPorts() throws Exception {
     String members = "balsa.members=1=" + FreePorts.address() + ",2=" + FreePorts.address();
     String address = FreePorts.address();
@@ -153,6 +155,7 @@ class TlsTest extends Applications {
   }
 
   @Test
+  @Tag("slow")
   void theClientBeanUsesItsOwnBundleOrThePortsOrSaysWhatToSet() throws Exception {
     X509Bundle gateway = issue("gateway", clientsCa);
     String members = "balsa.members=1=" + FreePorts.address();

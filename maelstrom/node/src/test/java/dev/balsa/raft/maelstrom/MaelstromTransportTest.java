@@ -32,6 +32,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -152,6 +153,7 @@ class MaelstromTransportTest {
   }
 
   @Test
+  @Tag("slow")
   void whereNobodyAnswersItIsGivenUp() throws Exception {
     isLost = number -> true;
     assertThat(fetch(10)).hasToString("java.io.IOException: no answer to 10 questions");

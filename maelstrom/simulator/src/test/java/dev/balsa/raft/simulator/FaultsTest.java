@@ -10,6 +10,7 @@ import dev.balsa.raft.simulator.time.SeededRandom;
 import dev.balsa.raft.simulator.tool.Ledger;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The schedules that seeds draw. */
@@ -38,6 +39,7 @@ class FaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void eachKindIsThereInHalfOfAllSeedsUnlessItIsToldAlone() {
     for (FaultKind kind : FaultKind.all()) {
       long with = 0;

@@ -49,6 +49,7 @@ class StoriesTest {
     "stalled-leader, 5",
     "crash-at-snapshot, 3"
   })
+  @Tag("slow")
   void theClusterLivesThrough(String story, int members) {
     assertThat(succeededIn(story, members, guardedSeed())).isGreaterThan(150);
   }

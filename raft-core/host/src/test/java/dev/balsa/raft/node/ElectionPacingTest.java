@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Hosts that start with more groups than may hold an election at once. */
@@ -20,6 +21,7 @@ class ElectionPacingTest {
   }
 
   @Test
+  @Tag("slow")
   void groupsElectAndSleepOnANetworkThatCannotCarryThemAllAwake() {
     int groups = 1_500;
     int messagesPerTick = 1_500;

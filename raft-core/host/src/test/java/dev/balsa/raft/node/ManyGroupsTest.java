@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Thousands of groups on three hosts: what they cost, in counts and not in time. */
@@ -48,6 +49,7 @@ class ManyGroupsTest {
   }
 
   @Test
+  @Tag("slow")
   void thousandsOfGroupsElectServeAndRest() {
     cluster.tickUntil(() -> leaders() == GROUPS);
     // Each host leads a fair part: nobody's timers run out together.

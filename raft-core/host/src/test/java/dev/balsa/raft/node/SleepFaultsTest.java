@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -33,6 +34,7 @@ class SleepFaultsTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("slow")
   void everyGroupRecoversAndSleepsAfterFaults(long seed) {
     random = new Random(seed * 0x9E3779B97F4A7C15L);
     cluster =

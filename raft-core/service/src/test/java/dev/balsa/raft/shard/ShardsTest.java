@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,6 +66,7 @@ class ShardsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
+  @Tag("slow")
   void aMoveSurvivesACrashAtAnyStep(long victim) {
     int steps = hosts.runUntil(hosts.on(2).move(SHARD, 1, 4)::isDone);
     for (long at = victim; at < steps; at += 7) {
@@ -78,6 +80,7 @@ class ShardsTest {
   }
 
   @Test
+  @Tag("slow")
   void aCancelAtAnyStepLeavesOneOfTheTwoPlacements() {
     int steps = hosts.runUntil(hosts.on(2).move(SHARD, 1, 4)::isDone);
     List<List<Long>> outcomes = new ArrayList<>();

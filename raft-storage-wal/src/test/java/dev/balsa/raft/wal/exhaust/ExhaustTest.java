@@ -32,6 +32,7 @@ class ExhaustTest {
   @Tag("W8")
   @Tag("W9")
   @Tag("W22")
+  @Tag("slow")
   void flippedBitsAreHarmlessOrRefused() throws IOException {
     BitsExhaustor bits = new BitsExhaustor();
     assertThat(bits.steps()).isGreaterThan(500_000);

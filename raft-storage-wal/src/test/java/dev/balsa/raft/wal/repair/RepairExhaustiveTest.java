@@ -119,6 +119,7 @@ class RepairExhaustiveTest {
 
   @ParameterizedTest
   @ValueSource(ints = {8192, 32_768})
+  @Tag("slow")
   void anyBadSectorBelowTheSnapshotsIsRepairedLocally(int segmentBytes) throws IOException {
     RecordedLog log = compacted(segmentBytes);
     assertThat(fatalSectors(log)).isEmpty();
@@ -206,6 +207,7 @@ class RepairExhaustiveTest {
   @Test
   @Tag("W34")
   @Tag("W35")
+  @Tag("slow")
   void holesOfAnyLengthNeverYieldWrongOrMissingState() throws IOException {
     List<Result> results = new ArrayList<>();
     for (int seed = 0; seed < Integer.getInteger("repair.seeds", 30); seed++) {
@@ -285,6 +287,7 @@ class RepairExhaustiveTest {
   @ValueSource(booleans = {false, true})
   @Tag("W34")
   @Tag("W35")
+  @Tag("slow")
   void aCrashAtAnyStepOfFillingAHoleLosesNothing(boolean isAtTheEnd) throws IOException {
     RecordedLog log = compacted(65_536);
     log.append(1, 2, 300, true);

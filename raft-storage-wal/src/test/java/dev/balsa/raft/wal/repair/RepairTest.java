@@ -395,6 +395,7 @@ class RepairTest {
 
   @ParameterizedTest
   @EnumSource(Fault.class)
+  @Tag("slow")
   void theScrubFindsEveryBadSectorAndARunningLogLosesNothing(Fault fault) throws IOException {
     // Two segments: the first is full, and the second has a head and two batches.
     for (int sector = 0; sector < 16 + 7; sector++) {

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ class NameResolverTest {
 
   @ParameterizedTest
   @CsvSource({"raft-0.cluster.test, 500", "a.test, 1001", "node1, 2067", "db1, 10334"})
+  @Tag("slow")
   void movedNameIsSeenWithinTheDocumentedTime(String name, long boundMillis) throws Exception {
     for (int move = 1; move < 250; move++) {
       dns.put(name, "127.0.0." + move);

@@ -99,6 +99,7 @@ class CertificatesTest {
   /** What older tools write: the key without the envelope that names its algorithm. */
   @ParameterizedTest
   @CsvSource({"rsa2048, RSA", "rsa4096, RSA", "ecp256, EC", "ecp384, EC"})
+  @Tag("slow")
   void keysInTheFormOfTheirAlgorithmAreReadToo(Algorithm algorithm, String type) throws Exception {
     X509Bundle bundle = shared(algorithm);
     byte[] bare =

@@ -19,6 +19,7 @@ import dev.balsa.remote.proto.Target;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class BackupServiceTest extends RemoteFixture {
@@ -71,6 +72,7 @@ class BackupServiceTest extends RemoteFixture {
   }
 
   @Test
+  @Tag("slow")
   void aStateLargerThanTheBudgetWaitsForItsReaderAndCancellingFreesIt() throws Exception {
     TestCluster.Host host = start();
     long group = (1L << 62) + 1;

@@ -18,6 +18,7 @@ import dev.balsa.remote.proto.DataGrpc.DataBlockingStub;
 import dev.balsa.remote.proto.Empty;
 import dev.balsa.remote.proto.Request;
 import io.grpc.TlsChannelCredentials;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -50,6 +51,7 @@ class CallersTest extends RemoteFixture {
   }
 
   @Test
+  @Tag("slow")
   void boundSessionServesOnlyItsCallerAndKeysStayShared() throws Exception {
     var host = single(server -> server);
     assertThatThrownBy(host.builder().bindSessions()::start).hasMessageContaining("set tls");

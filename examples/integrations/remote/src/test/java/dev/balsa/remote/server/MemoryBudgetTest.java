@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Each test also shows that the budget is never exceeded, and that all of it is given back. */
@@ -161,6 +162,7 @@ class MemoryBudgetTest extends RemoteFixture {
   }
 
   @Test
+  @Tag("slow")
   void slowReadersAndStalledUploadsMakeWayForOthers() throws Exception {
     for (int i = 1; i <= 5; i++) {
       var call = connect().newCall(DataGrpc.getPipelineMethod(), CallOptions.DEFAULT);

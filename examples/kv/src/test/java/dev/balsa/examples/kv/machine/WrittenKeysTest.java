@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -137,6 +138,7 @@ class WrittenKeysTest {
   /** To compare each operation with each other one would take minutes, on an event loop. */
   @Test
   @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
+  @Tag("slow")
   void manyOperationsAreCheckedWithoutComparingAll() {
     int[] count = new int[1];
     TxnRequest request = tree(4, count).build();
