@@ -159,7 +159,9 @@
     <!-- A newer JDK's new warnings must not keep a user from building Balsa. -->
     <lint.args>-Xlint:none</lint.args>
     <!-- Error Prone's default checks. With -Werror its warnings fail the build too. -->
-    <error-prone.args>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-[^/]*/.*|${unchecked.sources}) -XepOpt:NullAway:OnlyNullMarked=true</error-prone.args>
+    <error-prone.args>-Xplugin:ErrorProne -XepExcludedPaths:.*/(target/generated-[^/]*/.*|${unchecked.sources}) -XepOpt:NullAway:OnlyNullMarked=true ${error-prone.options}</error-prone.args>
+    <!-- Further options; -XepDisableAllChecks leaves only the nullness checks. -->
+    <error-prone.options/>
     <nullaway.jspecify>false</nullaway.jspecify>
   </properties>
 
