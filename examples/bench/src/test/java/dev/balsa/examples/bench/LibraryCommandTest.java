@@ -99,6 +99,7 @@ class LibraryCommandTest {
   @Test
   @Tag("e2e")
   @Timeout(600)
+  @Tag("extended")
   void aWholeServiceIsComparedWithItsBaselines() {
     int status =
         run(
@@ -123,6 +124,7 @@ class LibraryCommandTest {
 
   @Test
   @Tag("e2e")
+  @Tag("extended")
   void eachModeIsComparedWithTheLast() {
     int status =
         run(

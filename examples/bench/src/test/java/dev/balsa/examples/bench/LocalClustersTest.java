@@ -107,6 +107,7 @@ class LocalClustersTest {
   }
 
   @Test
+  @Tag("extended")
   void linksLimitsTheRateOfACatchUpAndOfPuts() {
     int exit = run("links", "--runs=1", "--behind=0.6", "--seconds=1");
     assertThat(exit).as(err.toString()).isZero();

@@ -34,6 +34,7 @@ class SizeCommandsTest {
 
   @Test
   @Tag("e2e")
+  @Tag("extended")
   void watchersGetTheLastWriteOfTheirKeyOnTheHeapAndOnSqlite() {
     int status = run("watch", "--dir=" + directory, "--watchers=50", "--rounds=1", "--millis=50");
     assertThat(status).as(err.toString()).isZero();

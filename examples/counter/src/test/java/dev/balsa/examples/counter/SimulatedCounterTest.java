@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** The counter under faults. */
 class SimulatedCounterTest {
   @Test
-  @Tag("slow")
+  @Tag("extended")
   void countsRightWhateverFails() {
     SimulationReport report =
         Simulation.of(new CounterService())

@@ -44,6 +44,7 @@ class ScriptTest {
   }
 
   @Test
+  @Tag("extended")
   void theDemoPassesAndLeavesNothingBehind() throws Exception {
     // Otherwise the script would start a second Maven.
     run(

@@ -31,7 +31,7 @@ class SimulatedStoreTest {
   }
 
   @Test
-  @Tag("slow")
+  @Tag("extended")
   void keepsItsRevisionsWhateverFails() {
     SimulationReport report = search(200);
     System.out.println(report);

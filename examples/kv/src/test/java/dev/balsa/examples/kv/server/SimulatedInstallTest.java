@@ -41,7 +41,7 @@ class SimulatedInstallTest {
   private final Map<String, Integer> coverage = new TreeMap<>();
 
   @Test
-  @Tag("slow")
+  @Tag("extended")
   void membersMatchTheModelAcrossSnapshotInstalls() {
     Long only = Long.getLong(Simulation.SEED_PROPERTY);
     if (only != null) {

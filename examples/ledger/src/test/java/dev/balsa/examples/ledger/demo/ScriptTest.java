@@ -80,6 +80,7 @@ class ScriptTest {
   }
 
   @Test
+  @Tag("extended")
   void theDemoPassesAndLeavesNothingBehind() throws Exception {
     start("demo");
 
