@@ -3,6 +3,7 @@ package dev.balsa.raft.shard;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.IdSet;
 import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.Membership;
 import java.util.List;
@@ -27,6 +28,19 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
         && !founding.equals(other.founding)
         && !supersedes(other)
         && !other.supersedes(this);
+  }
+
+  /**
+   * Whether {@code stored} is what an offline recovery of this host has made of this configuration.
+   * That drops the founding, and the host draws another at its first tick, possibly before it has
+   * told the catalog. The new one continues the log, which no other group with the same id does.
+   */
+  boolean wasForcedInto(Membership stored, long host) {
+    Founding drawn = stored.founding();
+    return stored.voters().equals(IdSet.of(host))
+        && drawn.id() != founding.id()
+        && drawn.index() > founding.index()
+        && Founding.generationOf(drawn.index()) == Founding.generationOf(founding.index());
   }
 
   /** A founding that a restore has announced, and whose leader has not reported yet. */

@@ -66,8 +66,14 @@ final class ShardSteps {
 
   /** Whether the catalog shows that this replica must not serve, at least for now. */
   boolean isOutdated() {
+    return inventory.configuration().supersedes(own()) || isUnrelated() || isTargetBehind();
+  }
+
+  private boolean isUnrelated() {
     Configuration recorded = inventory.configuration();
-    return recorded.supersedes(own()) || recorded.isUnrelatedTo(own()) || isTargetBehind();
+    Membership stored = node.status().membership();
+    return recorded.isUnrelatedTo(Configuration.of(stored))
+        && !recorded.wasForcedInto(stored, cluster.self());
   }
 
   private boolean isTargetBehind() {
@@ -82,7 +88,7 @@ final class ShardSteps {
     return (node.servingTerm() != 0 && isTargetBehind())
         || (shard.phase() != Phase.CREATING
             && status.membership().founding().isCommittedAt(status.hardState().commit())
-            && inventory.configuration().isUnrelatedTo(own()));
+            && isUnrelated());
   }
 
   /** Null if the next step is another host's. */

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.counter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.netty.NettyTransport;
+import dev.balsa.raft.node.Members;
+import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.RaftHostBuilder;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.service.Codec;
+import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.shard.Shards;
+import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.wal.OfflineRecovery;
+import dev.balsa.raft.wal.Wal;
+import dev.balsa.raft.wal.WalConfig;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A host with shards that is forced into a cluster of its own. */
+@Timeout(120)
+class ForcedShardsTest {
+  private static final long SHARD = 7;
+
+  static class Sum extends TypedStateMachine<Long, Long, Long> {
+    private long sum;
+
+    Sum() {
+      super(Codec.of(Long.class), Codec.of(Long.class), Codec.of(Long.class));
+    }
+
+    @Override
+    protected Long apply(Long amount, long index) {
+      sum += amount;
+      return sum;
+    }
+
+    @Override
+    protected Long state() {
+      return sum;
+    }
+
+    @Override
+    protected void restoreState(Long state) {
+      sum = state;
+    }
+  }
+
+  @TempDir Path root;
+  private List<String> addresses;
+  private Members founders;
+
+  @BeforeEach
+  void chooseAddresses() throws IOException {
+    addresses = List.of(FreePorts.address(), FreePorts.address());
+    founders = Members.of("1=" + addresses.get(0));
+  }
+
+  @Test
+  void aShardThatGetsItsNewFoundingBeforeTheCatalogLooksServesAndGrowsBack() throws Exception {
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
+      Shards<Long, Long, Sum> shards = shards(first);
+      shards(second);
+      shards.addHost(2, addresses.get(1)).get();
+      shards.create(SHARD, Set.of(1L, 2L)).get();
+      shards.client(SHARD).proposeOnce("before", 5L).get();
+    }
+    OfflineRecovery.of(wal("first")).forceMembership();
+
+    // Without the catalog, which otherwise races with the shard's first tick.
+    try (RaftHost first = host(1, "first").bootstrap(founders).start()) {
+      RaftNode<?> node = first.group(SHARD, new Sum(), founders);
+      await(() -> !node.status().membership().founding().isNone());
+      node.readIndex().get();
+    }
+
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
+      Shards<Long, Long, Sum> shards = shards(first);
+      Shards<Long, Long, Sum> others = shards(second);
+      assertThat(shards.client(SHARD).proposeOnce("after", 1L).get().value()).isEqualTo(6);
+      shards.addHost(2, addresses.get(1)).get();
+      await(() -> shards.replica(SHARD).get().node().status().membership().isVoter(2));
+      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
+    }
+  }
+
+  private WalConfig wal(String directory) {
+    return WalConfig.of(root.resolve(directory)).withSegmentBytes(1 << 20);
+  }
+
+  private RaftHostBuilder host(int id, String directory) {
+    return RaftHost.builder()
+        .self(id)
+        .storage(Wal.in(wal(directory)))
+        .transport(NettyTransport.builder().bind(addresses.get(id - 1)).build())
+        .options(options -> options.requestTimeout(Duration.ofSeconds(20)));
+  }
+
+  private static Shards<Long, Long, Sum> shards(RaftHost host) throws IOException {
+    return Shards.on(host, Codec.of(Long.class), id -> new Sum()).start();
+  }
+
+  /** The class's timeout is the deadline. */
+  private static void await(Callable<Boolean> condition) throws Exception {
+    while (!condition.call()) {
+      Thread.sleep(20);
+    }
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.shard;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.model.Founding;
+import dev.balsa.raft.model.Membership;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ConfigurationTest {
+  private static final Founding FIRST = new Founding(11, 1);
+  private static final Founding RECOVERED = FIRST.successor(100, 1);
+
+  @Test
+  void aSoleVoterWhoseNewFoundingContinuesTheLogWasForced() {
+    assertThat(wasForced(FIRST, new Founding(22, 40), 2L)).isTrue();
+    assertThat(wasForced(RECOVERED, new Founding(22, RECOVERED.index() + 40), 2L)).isTrue();
+  }
+
+  @Test
+  void noOtherHistoryIsTakenForThat() {
+    assertThat(wasForced(FIRST, new Founding(22, 40), 2L, 3L)).as("other voters").isFalse();
+    assertThat(wasForced(FIRST, new Founding(22, 40), 3L)).as("another host").isFalse();
+    assertThat(wasForced(FIRST, new Founding(22, 1), 2L)).as("a second founding").isFalse();
+    assertThat(wasForced(FIRST, new Founding(22, RECOVERED.index()), 2L))
+        .as("another group, restored")
+        .isFalse();
+    assertThat(wasForced(RECOVERED, new Founding(FIRST.id(), RECOVERED.index() + 40), 2L))
+        .as("an abandoned recovery")
+        .isFalse();
+  }
+
+  /** Asks on host 2. */
+  private static boolean wasForced(Founding recorded, Founding stored, Long... voters) {
+    Membership before = Cluster.sharedMembers(List.of(1L, 2L, 3L)).membership();
+    Membership now = Cluster.sharedMembers(List.of(voters)).membership();
+    return Configuration.of(before.withFounding(recorded))
+        .wasForcedInto(now.withFounding(stored), 2);
+  }
+}
