@@ -10,6 +10,7 @@ import dev.balsa.raft.node.RaftHostBuilder;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
+import dev.balsa.raft.shard.ShardInfo;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
 import dev.balsa.raft.wal.OfflineRecovery;
@@ -21,13 +22,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A host with shards that is forced into a cluster of its own. */
-@Timeout(120)
+@Timeout(60)
 class ForcedShardsTest {
   private static final long SHARD = 7;
 
@@ -92,6 +94,46 @@ class ForcedShardsTest {
       shards.addHost(2, addresses.get(1)).get();
       await(() -> shards.replica(SHARD).get().node().status().membership().isVoter(2));
       assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
+    }
+  }
+
+  @Test
+  void aShardThatWasBeingMovedArrivesAtItsEmptiedTarget() throws Exception {
+    // A target that cannot apply is not promoted, so the move stays open.
+    CompletableFuture<Boolean> mayApply = new CompletableFuture<>();
+    Sum stalled =
+        new Sum() {
+          @Override
+          protected Long apply(Long amount, long index) {
+            mayApply.join();
+            return super.apply(amount, index);
+          }
+        };
+    RaftHost source = host(1, "first").bootstrap(founders).start();
+    try (RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
+      try (source) {
+        Shards<Long, Long, Sum> shards = shards(source);
+        Shards.on(second, Codec.of(Long.class), id -> stalled).start();
+        shards.addHost(2, addresses.get(1)).get();
+        shards.create(SHARD, Set.of(1L)).get();
+        shards.client(SHARD).proposeOnce("before", 5L).get();
+        CompletableFuture<ShardInfo> move = shards.move(SHARD, 1, 2);
+        await(() -> shards.replica(SHARD).get().node().status().membership().contains(2));
+        assertThat(move).isNotDone();
+      } finally {
+        mayApply.complete(true);
+      }
+    }
+    OfflineRecovery.of(wal("first"))
+        .forceMembership(Members.of("1=" + addresses.get(0), "2=" + addresses.get(1)));
+
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
+      Shards<Long, Long, Sum> shards = shards(first);
+      Shards<Long, Long, Sum> others = shards(second);
+      await(() -> shards.info(SHARD).get().phase() == ShardInfo.Phase.READY);
+      assertThat(others.info(SHARD).get().replicas()).containsExactly(2L);
+      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(5);
     }
   }
 

@@ -32,8 +32,9 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
 
   /**
    * Whether {@code stored} is what an offline recovery of this host has made of this configuration.
-   * That drops the founding, and the host draws another at its first tick, possibly before it has
-   * told the catalog. The new one continues the log, which no other group with the same id does.
+   * That drops the founding, and the host draws another, possibly before it has told the catalog.
+   * The new one continues the log, whereas a second founding begins a log, and a restore or an
+   * online recovery begins a generation.
    */
   boolean wasForcedInto(Membership stored, long host) {
     Founding drawn = stored.founding();

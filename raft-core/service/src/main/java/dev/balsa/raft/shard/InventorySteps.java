@@ -30,6 +30,13 @@ record InventorySteps(Cluster cluster, Placement shard, Inventory inventory, Raf
     if (own.supersedes(recorded)) {
       return () -> cluster.report(new Change.Recovered(id, own, own.members()));
     }
+    // Only an offline recovery leaves a leader with another founding. It is recorded also during a
+    // move, or the replicas that join would be stopped as unrelated.
+    if (shard.isMoving()
+        && !recorded.founding().isNone()
+        && own.founding().id() != recorded.founding().id()) {
+      return () -> cluster.report(new Change.Configured(id, shard.operation(), own));
+    }
     // In these phases only a restore leaves a member outside the placement.
     boolean isStable = shard.phase() == Phase.READY || shard.phase() == Phase.JOINING;
     List<Long> extra =
