@@ -69,14 +69,7 @@ class ForcedShardsTest {
 
   @Test
   void aShardThatGetsItsNewFoundingBeforeTheCatalogLooksServesAndGrowsBack() throws Exception {
-    try (RaftHost first = host(1, "first").bootstrap(founders).start();
-        RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
-      Shards<Long, Long, Sum> shards = shards(first);
-      shards(second);
-      shards.addHost(2, addresses.get(1)).get();
-      shards.create(SHARD, Set.of(1L, 2L)).get();
-      shards.client(SHARD).proposeOnce("before", 5L).get();
-    }
+    createShardOnBothHosts();
     OfflineRecovery.of(wal("first")).forceMembership();
 
     // Without the catalog, which otherwise races with the shard's first tick.
@@ -93,6 +86,32 @@ class ForcedShardsTest {
       assertThat(shards.client(SHARD).proposeOnce("after", 1L).get().value()).isEqualTo(6);
       shards.addHost(2, addresses.get(1)).get();
       await(() -> shards.replica(SHARD).get().node().status().membership().isVoter(2));
+      assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
+    }
+  }
+
+  @Test
+  void aShardThatGrowsBackBeforeTheCatalogLooksServesOnBothHosts() throws Exception {
+    createShardOnBothHosts();
+    OfflineRecovery.of(wal("first")).forceMembership(bothHosts());
+
+    // Without the catalog, which otherwise races with the shard. Group 0 supplies the addresses.
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
+      first.join(0, new Sum(), bothHosts());
+      second.join(0, new Sum(), bothHosts());
+      first.group(SHARD, new Sum(), founders);
+      RaftNode<?> joiner = second.join(SHARD, new Sum(), founders);
+      await(() -> joiner.status().membership().isVoter(2));
+      await(() -> !joiner.status().membership().founding().isNone());
+      joiner.readIndex().get();
+    }
+
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
+      Shards<Long, Long, Sum> shards = shards(first);
+      Shards<Long, Long, Sum> others = shards(second);
+      assertThat(shards.client(SHARD).proposeOnce("after", 1L).get().value()).isEqualTo(6);
       assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(6);
     }
   }
@@ -124,8 +143,7 @@ class ForcedShardsTest {
         mayApply.complete(true);
       }
     }
-    OfflineRecovery.of(wal("first"))
-        .forceMembership(Members.of("1=" + addresses.get(0), "2=" + addresses.get(1)));
+    OfflineRecovery.of(wal("first")).forceMembership(bothHosts());
 
     try (RaftHost first = host(1, "first").bootstrap(founders).start();
         RaftHost second = host(2, "emptied").join(addresses.get(0)).start()) {
@@ -135,6 +153,21 @@ class ForcedShardsTest {
       assertThat(others.info(SHARD).get().replicas()).containsExactly(2L);
       assertThat(others.read(SHARD, Sum::state).get()).isEqualTo(5);
     }
+  }
+
+  private void createShardOnBothHosts() throws Exception {
+    try (RaftHost first = host(1, "first").bootstrap(founders).start();
+        RaftHost second = host(2, "second").join(addresses.get(0)).start()) {
+      Shards<Long, Long, Sum> shards = shards(first);
+      shards(second);
+      shards.addHost(2, addresses.get(1)).get();
+      shards.create(SHARD, Set.of(1L, 2L)).get();
+      shards.client(SHARD).proposeOnce("before", 5L).get();
+    }
+  }
+
+  private Members bothHosts() {
+    return Members.of("1=" + addresses.get(0), "2=" + addresses.get(1));
   }
 
   private WalConfig wal(String directory) {

@@ -31,14 +31,15 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
   }
 
   /**
-   * Whether {@code stored} is what an offline recovery of this host has made of this configuration.
-   * That drops the founding, and the host draws another, possibly before it has told the catalog.
-   * The new one continues the log, whereas a second founding begins a log, and a restore or an
-   * online recovery begins a generation.
+   * Whether {@code stored} is what an offline recovery has made of this configuration. That drops
+   * the founding, and the survivor draws another, which may reach any replica before the catalog
+   * has it. The new one continues the log, whereas a second founding begins a log, and a restore or
+   * an online recovery begins a generation.
    */
   boolean wasForcedInto(Membership stored, long host) {
     Founding drawn = stored.founding();
-    return stored.voters().equals(IdSet.of(host))
+    // Below feature level 4 forcing leaves no origin, and only the survivor can be recognized.
+    return (stored.origin() != 0 || stored.voters().equals(IdSet.of(host)))
         && drawn.id() != founding.id()
         && drawn.index() > founding.index()
         && Founding.generationOf(drawn.index()) == Founding.generationOf(founding.index());

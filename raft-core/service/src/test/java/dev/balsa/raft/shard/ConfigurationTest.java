@@ -31,6 +31,23 @@ class ConfigurationTest {
         .isFalse();
   }
 
+  @Test
+  void anOriginShowsTheForcingToEveryReplica() {
+    Membership before = Cluster.sharedMembers(List.of(1L, 2L, 3L)).membership();
+    Configuration recorded = Configuration.of(before.withFounding(FIRST));
+    Membership now = before.withOrigin(FIRST.id());
+
+    assertThat(recorded.wasForcedInto(now.withFounding(new Founding(22, 40)), 2)).isTrue();
+    assertThat(recorded.wasForcedInto(now.withFounding(new Founding(22, RECOVERED.index())), 2))
+        .as("restored from a backup")
+        .isFalse();
+    assertThat(
+            Configuration.of(now.withFounding(new Founding(33, 80)))
+                .wasForcedInto(now.withFounding(new Founding(22, 40)), 2))
+        .as("an earlier forcing")
+        .isFalse();
+  }
+
   /** Asks on host 2. */
   private static boolean wasForced(Founding recorded, Founding stored, Long... voters) {
     Membership before = Cluster.sharedMembers(List.of(1L, 2L, 3L)).membership();
