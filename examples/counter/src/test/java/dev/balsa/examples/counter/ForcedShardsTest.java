@@ -135,6 +135,7 @@ class ForcedShardsTest {
         Shards.on(second, Codec.of(Long.class), id -> stalled).start();
         shards.addHost(2, addresses.get(1)).get();
         shards.create(SHARD, Set.of(1L)).get();
+        awaitFeatureLevel(shards);
         shards.client(SHARD).proposeOnce("before", 5L).get();
         CompletableFuture<ShardInfo> move = shards.move(SHARD, 1, 2);
         await(() -> shards.replica(SHARD).get().node().status().membership().contains(2));
@@ -162,8 +163,14 @@ class ForcedShardsTest {
       shards(second);
       shards.addHost(2, addresses.get(1)).get();
       shards.create(SHARD, Set.of(1L, 2L)).get();
+      awaitFeatureLevel(shards);
       shards.client(SHARD).proposeOnce("before", 5L).get();
     }
+  }
+
+  /** A new shard serves before its level is raised, and at level 0 forcing draws no founding. */
+  private static void awaitFeatureLevel(Shards<Long, Long, Sum> shards) throws Exception {
+    await(() -> shards.replica(SHARD).get().node().status().membership().featureLevel() >= 4);
   }
 
   private Members bothHosts() {
