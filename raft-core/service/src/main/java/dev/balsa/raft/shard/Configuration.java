@@ -39,6 +39,7 @@ record Configuration(Founding founding, EntryId id, List<Long> members) {
   boolean wasForcedInto(Membership stored, long host) {
     Founding drawn = stored.founding();
     // Below feature level 4 forcing leaves no origin, and only the survivor can be recognized.
+    // A restore leaves one too, and two restores of one backup can have the same index.
     return (stored.origin() != 0 || stored.voters().equals(IdSet.of(host)))
         && drawn.id() != founding.id()
         && drawn.index() > founding.index()
