@@ -187,7 +187,7 @@ class BalsaMetricsTest {
       metrics.bindTo(registry);
       metrics.bindTo(other);
       // A new group binds its founder with a change of its own, and refuses others meanwhile.
-      await(() -> node.status().membership().member(1).memberId().incarnation() != 0);
+      await(() -> node.status().membership().isBound());
       await(() -> node.status().hardState().commit() >= node.status().membership().id().index());
       node.changeMembership(MembershipChange.none().addLearner(Member.of(2, FreePorts.address())))
           .get();
