@@ -120,6 +120,28 @@ class IsolationTest {
   }
 
   @Test
+  void aFailureWithoutAMessageIsReportedByItsType() {
+    TestMember sick = leaderOf(1);
+    sick.machine().beforeApply =
+        () -> {
+          throw new NullPointerException();
+        };
+    sick.node().propose(Tally.command("any"));
+    cluster.settle();
+    assertThat(OutcomeTest.failure(sick.node().terminated()))
+        .hasMessageEndingWith(": java.lang.NullPointerException");
+
+    // An error of the JVM stops the whole host.
+    sick.machines.get(2L).beforeApply =
+        () -> {
+          throw new InternalError();
+        };
+    leaderOf(2).nodes.get(2L).propose(Tally.command("any"));
+    cluster.tick(3);
+    assertThat(sick.fatal).hasMessageEndingWith(": java.lang.InternalError");
+  }
+
+  @Test
   void aFailedWriteStopsAllGroups() {
     TestMember sick = leaderOf(1);
     sick.disk.failWrites(new IOException("the disk is gone"));

@@ -4,6 +4,7 @@ package dev.balsa.raft.node.apply;
 import dev.balsa.raft.model.Entry;
 import dev.balsa.raft.model.EntryType;
 import dev.balsa.raft.node.HaltedEntry;
+import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.Suspension;
 import dev.balsa.raft.spi.EntrySkipper;
 import java.util.List;
@@ -55,7 +56,7 @@ record ApplyFailure(Entry entry, String command, String what, Throwable cause, b
     return new Suspension.Halt(
         new HaltedEntry(entry.index(), entry.term(), command, causes(), isPromised),
         new IllegalStateException(
-            "group " + group + ": " + what + ": " + cause.getMessage(), cause),
+            "group " + group + ": " + what + ": " + LogText.messageOrType(cause), cause),
         isAutomatic,
         isHidden,
         isSkipped);

@@ -143,7 +143,8 @@ public final class GroupHealth {
       return;
     }
     Throwable reason =
-        new IllegalStateException("group " + id + ": " + what + ": " + cause.getMessage(), cause);
+        new IllegalStateException(
+            "group " + id + ": " + what + ": " + LogText.messageOrType(cause), cause);
     if (!failure.compareAndSet(null, reason)) {
       return;
     }

@@ -68,7 +68,7 @@ public final class HostState {
 
   /** Stops the host for this reason; the first one counts. */
   public void fail(String what, Throwable cause) {
-    Throwable reason = new IllegalStateException(what + ": " + cause.getMessage(), cause);
+    Throwable reason = new IllegalStateException(what + ": " + LogText.messageOrType(cause), cause);
     if (failure.compareAndSet(null, reason)) {
       closing = true;
       LOG.error("member {} stops: {}", self, what, LogText.escape(cause));

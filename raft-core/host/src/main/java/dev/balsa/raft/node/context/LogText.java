@@ -3,6 +3,7 @@ package dev.balsa.raft.node.context;
 
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -20,6 +21,14 @@ public final class LogText {
   /** The exception itself if all its texts are printable; otherwise a copy that escapes them. */
   public static Throwable escape(Throwable thrown) {
     return isPrintable(thrown, newSet()) ? thrown : copy(thrown, newSet());
+  }
+
+  /**
+   * The exception's message, or its type if it has none. In compiled code the JVM throws a {@link
+   * NullPointerException}, for example, without a message.
+   */
+  public static String messageOrType(Throwable thrown) {
+    return Objects.requireNonNullElseGet(thrown.getMessage(), thrown::toString);
   }
 
   private static Set<Throwable> newSet() {
