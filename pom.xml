@@ -132,7 +132,8 @@
 
     <!-- Newer JDKs ask that native access be granted by name; 17 knows the flag too. -->
     <!-- The JVM's statistics file is mapped into memory; on a busy disk, writing to it pauses all threads for seconds. -->
-    <test.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+PerfDisableSharedMem</test.jvm.args>
+    <!-- An exception keeps its message and stack trace, also once the code that throws it is compiled. -->
+    <test.jvm.args>--enable-native-access=ALL-UNNAMED -XX:+PerfDisableSharedMem -XX:-OmitStackTraceInFastThrow</test.jvm.args>
     <!--
       How many JVMs run a module's tests. Each loads and compiles the same code again, so only the modules that others wait
       for have more than one.

@@ -182,4 +182,26 @@ class UserServiceTest {
     assertThat(lines.get(0)).endsWith("java.lang.ArithmeticException: / by zero");
     assertThat(lines.get(1)).contains("UserServiceTest$Resource.deposit(UserServiceTest.java:");
   }
+
+  @Test
+  void anExceptionWithoutAStackTraceComesFirstWithTheOptionThatRestoresIt() {
+    // What the JVM throws in compiled code, unless that option is set.
+    RuntimeException preallocated = new NullPointerException();
+    preallocated.setStackTrace(new StackTraceElement[0]);
+    Supplier<Deposits> machines =
+        () ->
+            new Deposits() {
+              @Override
+              long deposit(long client, long sequence) {
+                throw preallocated;
+              }
+            };
+    assertThat(failure(simulation(new DepositService(machines)), 1))
+        .hasMessageContaining(
+            """
+            java.lang.NullPointerException
+                the JVM omitted the stack trace; run again with -XX:-OmitStackTraceInFastThrow
+            """)
+        .hasMessageNotContaining(": null");
+  }
 }

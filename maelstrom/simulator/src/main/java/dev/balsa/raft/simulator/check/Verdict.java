@@ -3,6 +3,7 @@ package dev.balsa.raft.simulator.check;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
@@ -26,6 +27,18 @@ public final class Verdict {
 
   private static final String IN_FULL = "\n  in full: ";
   private static final int SUMMARY_LINES = 25;
+
+  private static final String NO_STACK_TRACE =
+      "\n    the JVM omitted the stack trace; run again with -XX:-OmitStackTraceInFastThrow";
+
+  /** What compiled code may throw as a preallocated exception, without message or stack trace. */
+  private static final Set<Class<?>> FAST_THROWS =
+      Set.of(
+          NullPointerException.class,
+          ArithmeticException.class,
+          ArrayIndexOutOfBoundsException.class,
+          ArrayStoreException.class,
+          ClassCastException.class);
 
   private final BiConsumer<Property, String> sink;
   private Violation first;
@@ -52,7 +65,7 @@ public final class Verdict {
     String origin = "";
     String command = "";
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      String frames = userFrames(cause);
+      String frames = isFastThrow(cause) ? NO_STACK_TRACE : userFrames(cause);
       origin = frames.isEmpty() ? origin : cause + frames + IN_FULL;
       for (Throwable note : cause.getSuppressed()) {
         command = note instanceof Command ? "applying " + note.getMessage() + " threw " : command;
@@ -88,6 +101,10 @@ public final class Verdict {
     public Command(String text) {
       super(text, null, false, false);
     }
+  }
+
+  private static boolean isFastThrow(Throwable failure) {
+    return FAST_THROWS.contains(failure.getClass()) && failure.getStackTrace().length == 0;
   }
 
   /** Stops at the simulator's own frames, below which lie those of the test that runs it. */
