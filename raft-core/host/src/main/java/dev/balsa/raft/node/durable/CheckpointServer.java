@@ -9,6 +9,7 @@ import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.HostContext;
+import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
@@ -108,7 +109,7 @@ public final class CheckpointServer implements GroupPart {
     Exception cause = failure;
     failure = null;
     if (cause != null) {
-      throw new IOException("cannot make a checkpoint: " + cause.getMessage(), cause);
+      throw new IOException("cannot make a checkpoint: " + LogText.messageOrType(cause), cause);
     }
     if (!isMaking) {
       isMaking = true;

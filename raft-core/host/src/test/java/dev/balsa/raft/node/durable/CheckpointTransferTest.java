@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.message.AppendEntries;
+import dev.balsa.raft.node.CapturedLog;
 import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.node.Tally;
 import dev.balsa.raft.node.context.HostContext;
@@ -71,6 +72,17 @@ class CheckpointTransferTest {
     behind.crash();
     behind.start();
     cluster.awaitCaughtUp(behind);
+  }
+
+  @Test
+  void aCheckpointFailureWithoutAMessageIsReportedByItsType() throws IOException {
+    Peer behind = leaveBehind(20);
+    cluster.leader().machine.failures.put("checkpoint", new IOException());
+    try (CapturedLog log = new CapturedLog()) {
+      behind.start();
+      cluster.awaitCaughtUp(behind);
+      assertThat(log.text()).contains("cannot make a checkpoint: java.io.IOException");
+    }
   }
 
   @Test
