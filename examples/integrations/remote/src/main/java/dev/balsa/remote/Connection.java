@@ -44,6 +44,9 @@ final class Connection implements StreamObserver<ResponseBatch> {
   /** How many attempt timeouts one request may take on a host that answers others. */
   private static final int STUCK_TIMEOUTS = 3;
 
+  /** A connection on which only watches wait is pinged after this long without traffic. */
+  private static final Duration WATCH_PING = Duration.ofSeconds(2);
+
   private static final Duration UNUSED = Duration.ofSeconds(1);
   private static final Duration UNUSED_AFTER_SUCCESS = Duration.ofMinutes(1);
 
@@ -253,7 +256,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
     Duration limit = Wire.MAX_WATCH_TIME.plus(attemptTimeout);
     if (nowNanos - parked.values().iterator().next().nanos() > limit.toNanos()) {
       close("no response to a watch within " + limit.toMillis() + " ms");
-    } else if (liveness.isIdleFor(attemptTimeout.dividedBy(2))) {
+    } else if (liveness.isIdleFor(WATCH_PING) || liveness.isIdleFor(attemptTimeout.dividedBy(2))) {
       ping();
     }
   }

@@ -28,6 +28,7 @@ final class ShardRoute {
           "STOPPED",
           "NOT_A_MEMBER",
           "NOT_LEADER",
+          "NO_LEADER",
           "RESTORING",
           "TIMED_OUT",
           "OUTCOME_UNKNOWN",

@@ -43,18 +43,21 @@ final class DataService extends DataGrpc.DataImplBase {
   private final TypedCalls<?, ?, ?, ?, ?> calls;
   private final Access access;
   private final InFlight inFlight;
+  private final StuckCalls stuck;
 
   DataService(
       TypedCalls<?, ?, ?, ?, ?> calls,
       Access access,
       InFlight inFlight,
       ServerWatches watches,
+      StuckCalls stuck,
       int maxMessageBytes) {
     this.calls = calls;
     this.groups = calls.groups();
     this.access = access;
     this.inFlight = inFlight;
     this.watches = watches;
+    this.stuck = stuck;
     this.maxMessageBytes = maxMessageBytes;
   }
 
@@ -137,7 +140,7 @@ final class DataService extends DataGrpc.DataImplBase {
     exchange.requestBytes = requestBytes;
     CompletableFuture<TypedCalls.Reply> reply;
     try {
-      reply = calls.run(request, exchange);
+      reply = calls.run(request, exchange, stuck);
     } catch (RuntimeException | Error e) {
       exchange.accept(null, e);
       return;
@@ -219,7 +222,7 @@ final class DataService extends DataGrpc.DataImplBase {
       this.id = request.getId();
       this.startNanos = startNanos;
       this.isQuery = isQuery(request);
-      this.isRepeatable = request.getSession() != 0 || !request.getKey().isEmpty();
+      this.isRepeatable = TypedCalls.isRepeatable(request);
     }
 
     /** Ends an admitted request. */

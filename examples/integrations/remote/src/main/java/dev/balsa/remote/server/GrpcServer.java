@@ -111,8 +111,9 @@ public final class GrpcServer {
             Math.max(1, Math.min(8, Runtime.getRuntime().availableProcessors() / 2)));
     Access access = new Access(options, callers);
     InFlight inFlight = new InFlight(options.maxRequests());
+    StuckCalls stuck = new StuckCalls();
     ServerWatches watches =
-        new ServerWatches(new WatchLimits(options.maxWatches(), options.maxWatchBytes()));
+        new ServerWatches(new WatchLimits(options.maxWatches(), options.maxWatchBytes()), stuck);
     server
         .bossEventLoopGroup(loops)
         .workerEventLoopGroup(loops)
@@ -132,7 +133,10 @@ public final class GrpcServer {
     services.add(new BackupService(groups, access));
     services.add(new HealthService(groups, inFlight, calls != null));
     if (calls != null) {
-      services.add(new DataService(calls, access, inFlight, watches, maxMessageBytes));
+      services.add(new DataService(calls, access, inFlight, watches, stuck, maxMessageBytes));
+      var unused =
+          loops.scheduleWithFixedDelay(
+              stuck::check, 0, StuckCalls.CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
     services.forEach(
         service -> server.addService(MeteredCall.meter(service.bindService(), maxMessageBytes)));

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +43,13 @@ final class ServerWatches {
       new Outcome(() -> Response.newBuilder().setUnchanged(true), null);
 
   /** Requests with equal keys have the same answer. Another server may have another handler. */
-  private record Key(ServerWatches server, ByteString query, int version) {}
+  private record Key(ServerWatches server, long group, ByteString query, int version) {}
 
   final WatchLimits limits;
+  private final StuckCalls stuck;
+
+  /** The queries that an apply thread is running now. */
+  private final Set<Key> running = ConcurrentHashMap.newKeySet();
 
   /** By gRPC call and request id. */
   private final Map<MeteredCall<?, ?>, Map<Long, CompletableFuture<Outcome>>> parked =
@@ -51,8 +57,9 @@ final class ServerWatches {
 
   private boolean isClosed;
 
-  ServerWatches(WatchLimits limits) {
+  ServerWatches(WatchLimits limits, StuckCalls stuck) {
     this.limits = limits;
+    this.stuck = stuck;
   }
 
   /**
@@ -122,27 +129,44 @@ final class ServerWatches {
             .thenCompose(
                 replica -> {
                   RaftNode<?> node = replica.node();
+                  StuckCalls.requireLeader(node);
+                  Key key = new Key(this, node.group(), watch.getQuery(), version);
                   CompletableFuture<TaggedAnswer> changed =
                       node.readWhen(
-                          new Key(this, watch.getQuery(), version),
-                          answerOf(calls, replica, query, version),
+                          key,
+                          answerOf(calls, replica, query, key),
                           answer -> !answer.tag().equals(watch.getSeenTag()),
                           timeoutOf(watch));
+                  endIfStuck(node, watch, key, changed);
                   var unusedEnd = outcome.whenComplete((result, failure) -> changed.cancel(false));
                   return changed.thenApply(answer -> outcomeOf(answer, calls.groups(), node));
                 })
             .whenComplete((result, failure) -> end(outcome, result, failure));
   }
 
-  private static <R, Q, A, M extends StateMachine<Applied<R>>> Supplier<TaggedAnswer> answerOf(
-      TypedCalls<?, R, Q, A, M> calls, Shards.Replica<R, M> replica, Q query, int version) {
+  private void endIfStuck(
+      RaftNode<?> node, WatchRequest watch, Key key, CompletableFuture<?> read) {
+    if (timeoutOf(watch).isZero()) {
+      stuck.addQuery(node, read, /* needsLeader= */ true, () -> !running.contains(key));
+    } else {
+      stuck.addWatch(node, read);
+    }
+  }
+
+  private <R, Q, A, M extends StateMachine<Applied<R>>> Supplier<TaggedAnswer> answerOf(
+      TypedCalls<?, R, Q, A, M> calls, Shards.Replica<R, M> replica, Q query, Key key) {
     return () -> {
+      running.add(key);
       try {
         A answer = calls.handler().answer(replica.machine(), query);
         return TaggedAnswer.of(
-            answer == null ? null : calls.protocol().answers().encodeForVersion(answer, version));
+            answer == null
+                ? null
+                : calls.protocol().answers().encodeForVersion(answer, key.version()));
       } catch (Exception | StackOverflowError e) {
         throw new RequestRefusedException("QUERY_FAILED", e.toString());
+      } finally {
+        running.remove(key);
       }
     };
   }

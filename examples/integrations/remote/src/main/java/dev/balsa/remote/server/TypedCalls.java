@@ -16,7 +16,9 @@ import dev.balsa.remote.proto.Response;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -69,46 +71,57 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
     void fail(String problem);
   }
 
-  CompletableFuture<Reply> run(Request request, Output output) {
+  CompletableFuture<Reply> run(Request request, Output output, StuckCalls stuck) {
     CompletableFuture<Shards.Replica<R, M>> found = replicas.apply(request.getShard());
     return found.isDone() && !found.isCompletedExceptionally()
-        ? run(request, found.join(), output)
-        : found.thenCompose(replica -> run(request, replica, output));
+        ? run(request, found.join(), output, stuck)
+        : found.thenCompose(replica -> run(request, replica, output, stuck));
   }
 
   private CompletableFuture<Reply> run(
-      Request request, Shards.Replica<R, M> replica, Output output) {
+      Request request, Shards.Replica<R, M> replica, Output output, StuckCalls stuck) {
     // A client with older records could not decode the later components.
     int version = Math.max(1, request.getComponentVersion());
     RaftNode<Applied<R>> node = replica.node();
+    if (!(request.hasQuery() && request.hasMinIndex())) {
+      StuckCalls.requireLeader(node);
+    }
     return switch (request.getOperationCase()) {
-      case COMMAND ->
-          propose(client(node, output), request)
-              .thenApply(
-                  applied -> {
-                    encode(protocol.results(), applied.value(), version, output);
-                    long index = applied.index();
-                    boolean isDuplicate = applied.isDuplicate();
-                    return () -> from(node).setIndex(index).setDuplicate(isDuplicate);
-                  });
-      case QUERY -> query(replica, request, version, output);
+      case COMMAND -> {
+        CompletableFuture<Applied<R>> submitted = propose(client(node, output), request);
+        // A command that cannot be repeated keeps its chance to learn its result here.
+        yield (isRepeatable(request) ? stuck.addCommand(node, submitted) : submitted)
+            .thenApply(
+                applied -> {
+                  encode(protocol.results(), applied.value(), version, output);
+                  long index = applied.index();
+                  boolean isDuplicate = applied.isDuplicate();
+                  return () -> from(node).setIndex(index).setDuplicate(isDuplicate);
+                });
+      }
+      case QUERY -> query(replica, request, version, output, stuck);
       case OPEN_SESSION -> {
         requireSameRecords(protocol.commands(), request.getCommandRecords());
         requireSameRecords(protocol.results(), request.getResultRecords());
-        yield client(node, output)
-            .openSession()
+        yield stuck
+            .addCommand(node, client(node, output).openSession())
             .thenApply(session -> () -> from(node).setSession(session.id()));
       }
-      case OPEN_ORDERED_SESSION -> openOrdered(node, request, output);
+      case OPEN_ORDERED_SESSION -> stuck.addCommand(node, openOrdered(node, request, output));
       case CLOSE_SESSION ->
-          client(node, output)
-              .closeSession(request.getCloseSession())
+          stuck
+              .addCommand(node, client(node, output).closeSession(request.getCloseSession()))
               .thenApply(none -> () -> from(node));
       case WATCH, CANCEL_WATCH -> throw new IllegalStateException("ServerWatches runs these");
       case OPERATION_NOT_SET ->
           throw new RequestRefusedException(
               "INVALID", "set one of the fields of Request.operation that this server knows");
     };
+  }
+
+  /** Whether a session or a key deduplicates this command. */
+  static boolean isRepeatable(Request request) {
+    return request.getSession() != 0 || !request.getKey().isEmpty();
   }
 
   private CompletableFuture<Reply> openOrdered(
@@ -149,14 +162,19 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
   }
 
   private CompletableFuture<Reply> query(
-      Shards.Replica<R, M> replica, Request request, int version, Output output) {
+      Shards.Replica<R, M> replica, Request request, int version, Output output, StuckCalls stuck) {
     if (request.getMinIndex() < 0) {
       throw new RequestRefusedException(
           "INVALID", "the index must be at least 0, but is " + request.getMinIndex());
     }
     Q query = queries.decode(request.getQuery().toByteArray(), "QUERY_FAILED");
+    AtomicBoolean isQueued = new AtomicBoolean(true);
     Supplier<Reply> read =
         () -> {
+          // After its refusal it runs elsewhere, and its answer's charge would never be released.
+          if (!isQueued.getAndSet(false)) {
+            throw new CancellationException();
+          }
           output.beforeQuery();
           long startNanos = System.nanoTime();
           try {
@@ -168,9 +186,12 @@ public record TypedCalls<C, R, Q, A, M extends StateMachine<Applied<R>>>(
             output.afterQuery(System.nanoTime() - startNanos);
           }
         };
-    return request.hasMinIndex()
-        ? replica.node().readAtLeast(request.getMinIndex(), read)
-        : replica.node().read(read);
+    CompletableFuture<Reply> reply =
+        request.hasMinIndex()
+            ? replica.node().readAtLeast(request.getMinIndex(), read)
+            : replica.node().read(read);
+    stuck.addQuery(replica.node(), reply, !request.hasMinIndex(), () -> isQueued.getAndSet(false));
+    return reply;
   }
 
   private Response.Builder from(RaftNode<?> node) {

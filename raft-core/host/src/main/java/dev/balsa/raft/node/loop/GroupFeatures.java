@@ -250,6 +250,11 @@ public final class GroupFeatures<R> {
     return lag.isStalled();
   }
 
+  /** See {@code RaftNode.isLeaderless}. For any thread. */
+  public boolean isLeaderless() {
+    return status.isLeaderless();
+  }
+
   /** See {@code RaftNode.isElectionOverdue}. For any thread. */
   public boolean isElectionOverdue() {
     return status.isElectionOverdue();

@@ -30,6 +30,9 @@ final class GroupStatus {
   /** When the replica started, or last lost its leader. */
   private volatile long leaderLostAtNanos;
 
+  /** Longer after a start, because the first election only begins after a timeout. */
+  private volatile int timeoutsUntilLeaderless = OVERDUE_ELECTIONS;
+
   GroupStatus(HostContext context, GroupCore core, IntSupplier snapshotFailures) {
     this.context = context;
     this.leaderLostAtNanos = context.clock.nanoTime();
@@ -66,6 +69,11 @@ final class GroupStatus {
     Status next = withSnapshotFailures(core.status(), failures);
     if (next.leader() == 0 && published.leader() != 0) {
       leaderLostAtNanos = context.clock.nanoTime();
+      // A leader that steps down for lack of a quorum has waited an election timeout already.
+      boolean hasSteppedDown =
+          published.leader() == next.self().id()
+              && published.hardState().term() == next.hardState().term();
+      timeoutsUntilLeaderless = hasSteppedDown ? 0 : 1;
     }
     published = next;
     return true;
@@ -73,9 +81,17 @@ final class GroupStatus {
 
   /** See {@code RaftNode.isElectionOverdue}. */
   boolean isElectionOverdue() {
+    return published.leader() == 0 && isLeaderLostFor(OVERDUE_ELECTIONS);
+  }
+
+  /** See {@code RaftNode.isLeaderless}. */
+  boolean isLeaderless() {
+    return published.leader() == 0 && isLeaderLostFor(timeoutsUntilLeaderless);
+  }
+
+  private boolean isLeaderLostFor(int electionTimeouts) {
     long timeoutNanos = context.options.tick().toNanos() * context.options.electionTicks();
-    return published.leader() == 0
-        && context.clock.nanoTime() - leaderLostAtNanos > OVERDUE_ELECTIONS * timeoutNanos;
+    return context.clock.nanoTime() - leaderLostAtNanos > electionTimeouts * timeoutNanos;
   }
 
   private static Status withSnapshotFailures(Status status, int failures) {

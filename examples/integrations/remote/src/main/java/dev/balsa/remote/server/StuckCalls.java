@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.remote.server;
+
+import dev.balsa.raft.node.NodeOptions;
+import dev.balsa.raft.node.OutcomeUnknownException;
+import dev.balsa.raft.node.RaftNode;
+import dev.balsa.raft.node.ReplicaCondition.Use;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends the calls that the local replica is unlikely to serve soon, so that their clients try
+ * another host. The replica may be cut off from its peers, or its apply thread may be occupied. The
+ * client can detect neither, because this port still answers pings.
+ *
+ * <p>A query that has begun is never ended, since its retry would occupy a second member.
+ *
+ * <p><b>Threads.</b> Any.
+ */
+@NullMarked
+final class StuckCalls {
+  static final long CHECK_MILLIS = 100;
+
+  /** For each open call, the check that may end it. */
+  private final Set<Runnable> checks = ConcurrentHashMap.newKeySet();
+
+  /** Refuses a call before it is submitted, when it is still certain to have no effect. */
+  static void requireLeader(RaftNode<?> node) {
+    if (lacksLeader(node)) {
+      throw noLeader(node);
+    }
+  }
+
+  /** Returns the outcome of a submitted command that is safe to repeat. */
+  <T extends @Nullable Object> CompletableFuture<T> addCommand(
+      RaftNode<?> node, CompletableFuture<T> submitted) {
+    CompletableFuture<T> outcome = submitted.copy();
+    add(
+        outcome,
+        () -> {
+          if (lacksLeader(node)) {
+            // Never a refusal: the entry may have reached the next leader.
+            outcome.completeExceptionally(new OutcomeUnknownException(describeNoLeader(node)));
+          }
+        });
+    return outcome;
+  }
+
+  /**
+   * Adds a read whose caller expects an answer at once.
+   *
+   * @param tryWithdraw returns false if the query has begun
+   */
+  void addQuery(
+      RaftNode<?> node,
+      CompletableFuture<?> read,
+      boolean needsLeader,
+      BooleanSupplier tryWithdraw) {
+    long startNanos = System.nanoTime();
+    add(
+        read,
+        () -> {
+          if (needsLeader && lacksLeader(node) && tryWithdraw.getAsBoolean()) {
+            read.completeExceptionally(noLeader(node));
+          } else if (isOverdue(node, startNanos) && tryWithdraw.getAsBoolean()) {
+            read.completeExceptionally(notBegun(node));
+          }
+        });
+  }
+
+  /** Adds a read that waits for a change. */
+  void addWatch(RaftNode<?> node, CompletableFuture<?> read) {
+    add(
+        read,
+        () -> {
+          if (lacksLeader(node)) {
+            read.completeExceptionally(noLeader(node));
+          }
+        });
+  }
+
+  private void add(CompletableFuture<?> call, Runnable check) {
+    checks.add(check);
+    var unused = call.whenComplete((result, failure) -> checks.remove(check));
+  }
+
+  /** Called every {@link #CHECK_MILLIS}. */
+  void check() {
+    checks.forEach(Runnable::run);
+  }
+
+  /** A replica that is stopped, halted or removed refuses calls itself, with a better reason. */
+  private static boolean lacksLeader(RaftNode<?> node) {
+    return node.isLeaderless() && node.condition().refusing(Use.PROPOSE) == null;
+  }
+
+  /** Later than the replica's own timeout, which names the cause but needs the apply thread. */
+  private static boolean isOverdue(RaftNode<?> node, long startNanos) {
+    NodeOptions options = node.host().options();
+    long marginNanos = options.tick().toNanos() * options.electionTicks();
+    Duration waited = Duration.ofNanos(System.nanoTime() - startNanos - marginNanos);
+    return waited.compareTo(options.requestTimeout()) > 0;
+  }
+
+  private static RequestRefusedException notBegun(RaftNode<?> node) {
+    return new RequestRefusedException(
+        "TIMED_OUT",
+        "the query has not begun within requestTimeout=%s ms, because the state machine on host %s is busy; retry, or use another host"
+            .formatted(node.host().options().requestTimeout().toMillis(), node.self().id()));
+  }
+
+  private static RequestRefusedException noLeader(RaftNode<?> node) {
+    return new RequestRefusedException("NO_LEADER", describeNoLeader(node));
+  }
+
+  private static String describeNoLeader(RaftNode<?> node) {
+    return "host %s knows no leader of group %s; use another host, and check that a majority of the voters is running and connected"
+        .formatted(node.self().id(), node.group());
+  }
+}
