@@ -248,6 +248,59 @@ class ReadWhenTest {
     assertThat(second).isCompletedWithValue(2);
   }
 
+  private void writeFor(int millis) {
+    for (int i = 0; i < millis; i += 10) {
+      cluster.pass(Duration.ofMillis(10));
+      write("a");
+    }
+  }
+
+  private boolean stall(int millis) {
+    cluster.pass(Duration.ofMillis(millis));
+    return true;
+  }
+
+  @Test
+  void aStallInAQueryDoesNotSilenceTheOtherWaiters() {
+    start();
+    for (int round = 1; round <= 2; round++) {
+      var waiter = awaitCount(leader, 50 * round - 10, LONG);
+      var stalled = leader.node().readWhen(() -> stall(500), any -> true, LONG);
+      writeFor(500);
+      assertThat(stalled).isCompleted();
+      assertThat(waiter).isCompleted();
+    }
+  }
+
+  @Test
+  void aQueryThatIsAlwaysSlowGetsATwentiethOfTheTime() {
+    start();
+    AtomicInteger runs = new AtomicInteger();
+    var unused = leader.node().readWhen(() -> stall(200), any -> runs.incrementAndGet() < 0, LONG);
+    writeFor(3_000);
+    assertThat(runs.getAndSet(0)).as("about a second of runs is free").isBetween(6, 8);
+    writeFor(20_000);
+    assertThat(runs.get()).isBetween(4, 6);
+  }
+
+  @Test
+  void aCutOffLeaderIsLeaderlessWhenItStepsDownAndAFollowerATimeoutAfterItsLoss() {
+    start();
+    cluster.all().forEach(member -> cluster.cutOff(member.id));
+    cluster.tick(5);
+    assertThat(leader.node().isLeaderless()).isFalse();
+    cluster.tickUntil(() -> follower.node().status().leader() == 0);
+    cluster.tick(2);
+    assertThat(leader.node().isLeaderless()).isTrue();
+    cluster.tick(7);
+    assertThat(follower.node().isLeaderless()).isFalse();
+    cluster.tick(2);
+    assertThat(follower.node().isLeaderless()).isTrue();
+    cluster.network.healAll();
+    write("a");
+    assertThat(cluster.all()).noneMatch(member -> member.node().isLeaderless());
+  }
+
   @Test
   void underLoadQueriesGetATwentiethOfTheTimeAndAllCatchUpWhenItEnds() {
     start();

@@ -10,6 +10,10 @@ import org.jspecify.annotations.NullMarked;
  * the host applies entries. A group runs a slice first and pays for it afterwards, with a pause
  * that begins where the pause of the last group ends.
  *
+ * <p>A slice that overruns has met either a slow query or a stall, such as a GC pause. Charging a
+ * stall would silence all waiters for twenty times its length. Only a slow query keeps overrunning,
+ * so overruns are free until they have taken more than a twentieth of the time themselves.
+ *
  * <p><b>Threads.</b> One group's apply tasks. Times are in nanoseconds of the host's clock.
  */
 @NullMarked
@@ -21,6 +25,12 @@ final class WaiterPacer {
 
   /** A host that has applied nothing for this long has no writes that waiters could delay. */
   private static final long MIN_QUIET = TimeUnit.MILLISECONDS.toNanos(20);
+
+  /** What a slice takes beyond this is an overrun. */
+  private static final long LONG_SLICE = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** An overrun is free while the earlier ones exceed their share by less than this. */
+  private static final long FREE_OVERRUNS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long NOT_QUIET = -1;
 
@@ -40,15 +50,26 @@ final class WaiterPacer {
     this.context = context;
   }
 
-  /** Pays for a slice that has ended now. */
-  void charge(long now, long cost) {
+  /** Pays for a slice that has ended now, and for the work that it causes on other threads. */
+  void charge(long now, long elapsed, long elsewhere) {
     if (isQuietSince(entriesWhenQuiet)) {
       return;
     }
+    long cost = withoutStall(now, elapsed) + elsewhere;
     long price = cost * SHARE_DIVISOR;
     resumeAt = context.waitersPaidUntil.updateAndGet(paid -> Math.max(paid, now - CREDIT) + price);
     // A slow query must not take the gap between two writes of one client for a quiet host.
     quietNanos = Math.max(Math.max(MIN_QUIET, cost), (resumeAt - now) / 8);
+  }
+
+  private long withoutStall(long now, long elapsed) {
+    if (elapsed <= LONG_SLICE) {
+      return elapsed;
+    }
+    long price = (elapsed - LONG_SLICE) * SHARE_DIVISOR;
+    long paidUntil =
+        context.waiterOverrunsPaidUntil.getAndUpdate(paid -> Math.max(paid, now) + price);
+    return paidUntil < now + FREE_OVERRUNS * SHARE_DIVISOR ? LONG_SLICE : elapsed;
   }
 
   /** How long to wait before the next slice; 0 to run it now. Call {@link #onPaused} after that. */

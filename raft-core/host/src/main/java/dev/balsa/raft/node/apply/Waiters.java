@@ -183,7 +183,7 @@ public final class Waiters {
     long now = context.clock.nanoTime();
     context.metrics.waiterNanos.add(now - start);
     // On a test clock that stands still, a pause would never end.
-    pacer.charge(now, now == start ? 0 : now - start + answers * ANSWER_NANOS);
+    pacer.charge(now, now - start, now == start ? 0 : answers * ANSWER_NANOS);
     scheduleSlice();
   }
 

@@ -54,6 +54,9 @@ public final class HostContext {
   /** The time on {@link #clock} until which those reads have used up their share of a thread. */
   public final AtomicLong waitersPaidUntil = new AtomicLong(Long.MIN_VALUE);
 
+  /** The same for the time by which their slices have overrun, which may be due to stalls. */
+  public final AtomicLong waiterOverrunsPaidUntil = new AtomicLong(Long.MIN_VALUE);
+
   /**
    * The highest request number that a stopped group has used. A group that starts continues above
    * it: within one boot epoch the leader drops a repeated number as a duplicate, and a late answer
