@@ -336,7 +336,16 @@ final class DataService extends DataGrpc.DataImplBase {
       if (value != null) {
         response.setValue(UnsafeByteOperations.unsafeWrap(value));
       }
+      dropValue();
       return response.build();
+    }
+
+    /**
+     * The value must not outlive its charge. The replica refers to this exchange until it has run
+     * its whole batch of reads, and the client can take any number of answers in that time.
+     */
+    void dropValue() {
+      value = null;
     }
   }
 }

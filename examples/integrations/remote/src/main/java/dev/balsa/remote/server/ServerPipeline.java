@@ -64,7 +64,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     out.setOnCancelHandler(
         () -> {
           isClosed = true;
-          unsent.clear();
+          dropUnsent();
           service.watches.cancelAll(call);
         });
     call.setOnRefusal(
@@ -126,7 +126,7 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
     }
     call.adopt(charged, false);
     if (isClosed) {
-      unsent.clear();
+      dropUnsent();
       return;
     }
     // Before sending, which makes the call not ready until the batch is written.
@@ -145,6 +145,11 @@ final class ServerPipeline implements StreamObserver<RequestBatch> {
       isReading = true;
       out.request(1);
     }
+  }
+
+  private void dropUnsent() {
+    unsent.forEach(DataService.Exchange::dropValue);
+    unsent.clear();
   }
 
   private ResponseBatch nextBatch() {
