@@ -3,9 +3,12 @@ package dev.balsa.remote.server;
 
 import dev.balsa.remote.RemoteServer;
 import dev.balsa.remote.common.Failures;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import java.net.SocketAddress;
@@ -15,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs why a client's TLS handshake failed, which the client may never learn. Safe for any thread.
+ * Logs why a client's TLS handshake failed, which the client may never learn. Without TLS, it
+ * closes a connection that does not begin as HTTP/2, for which gRPC would log a stack trace. Safe
+ * for any thread.
  */
 @NullMarked
 @ChannelHandler.Sharable
@@ -38,14 +43,44 @@ final class HandshakeLogger extends ChannelInboundHandlerAdapter {
                       warn(client, handshake.cause());
                     }
                   });
+    } else if (bytes instanceof ByteBuf first && !mayBeHttp2(first)) {
+      first.release();
+      warnOfProtocol(context.channel().remoteAddress());
+      var unused = context.close();
+      return;
     }
     context.fireChannelRead(bytes);
     context.pipeline().remove(this);
   }
 
-  private synchronized void warn(SocketAddress client, Throwable cause) {
-    if (System.nanoTime() - nextWarning >= 0) {
-      nextWarning = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+  private static boolean mayBeHttp2(ByteBuf first) {
+    ByteBuf preface = Http2CodecUtil.connectionPrefaceBuf();
+    try {
+      int length = Math.min(first.readableBytes(), preface.readableBytes());
+      return ByteBufUtil.equals(first, first.readerIndex(), preface, preface.readerIndex(), length);
+    } finally {
+      preface.release();
+    }
+  }
+
+  private void warnOfProtocol(SocketAddress client) {
+    if (isWarningDue(60)) {
+      LOG.warn(
+          "client {} does not use plaintext gRPC, as this port does (logged at most every 60 s); probe the port with TCP or grpc.health.v1, and set tls(...) on both sides or on neither",
+          client);
+    }
+  }
+
+  private synchronized boolean isWarningDue(int pauseSeconds) {
+    boolean isDue = System.nanoTime() - nextWarning >= 0;
+    if (isDue) {
+      nextWarning = System.nanoTime() + TimeUnit.SECONDS.toNanos(pauseSeconds);
+    }
+    return isDue;
+  }
+
+  private void warn(SocketAddress client, Throwable cause) {
+    if (isWarningDue(10)) {
       LOG.warn(
           "the TLS handshake with client {} failed (logged at most every 10 s): {}",
           client,

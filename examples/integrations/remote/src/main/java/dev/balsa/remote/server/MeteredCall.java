@@ -274,7 +274,8 @@ final class MeteredCall<I, O> extends SimpleForwardingServerCall<I, O> {
   public synchronized void close(Status status, Metadata trailers) {
     if (!isClosed) {
       isClosed = true;
-      super.close(status, trailers);
+      // The response to an ended call was dropped, and gRPC would log an OK without one as a bug.
+      super.close(isEnded ? Status.CANCELLED : status, trailers);
     }
   }
 
