@@ -224,6 +224,10 @@ final class ClientWatches {
     runPostponed();
   }
 
+  boolean isClosed() {
+    return isClosed;
+  }
+
   /** Runs a task at the next tick or at the close, so that a failure cannot cause a busy loop. */
   void later(Runnable task) {
     postponed.add(task);

@@ -92,22 +92,48 @@ public final class Watch<A> implements AutoCloseable {
 
   /**
    * Passes the current answer and then each changed one to {@code onAnswer}, until the watch is
-   * closed. The consumers run on {@code executor}, one at a time, and may block: the next answer is
-   * fetched when they return.
+   * closed or meets a lasting failure; {@link #follow} goes on after one. The consumers run on
+   * {@code executor}, one at a time, and may block: the next answer is fetched when they return.
    *
    * @param onOutage gets each retryable failure, after which the last answer may be outdated. The
-   *     watch goes on, and delivers the current answer when it is served again, even if unchanged
+   *     watch goes on, and delivers the current answer when it is served again, even if unchanged.
+   *     It also gets the failure that ends the deliveries, which is logged too, unless the watch or
+   *     its client was closed
    * @return is cancelled by {@link #close}, and fails with a lasting failure or with what a
    *     consumer or the executor has thrown. Cancelling it stops the deliveries
    * @throws IllegalStateException if another call is unfinished, or the watch is closed
    */
   public CompletableFuture<@Nullable Void> forEach(
       Executor executor, Consumer<? super A> onAnswer, Consumer<? super RaftException> onOutage) {
+    return subscribe(executor, onAnswer, onOutage, /* outlastsFailures= */ false);
+  }
+
+  /**
+   * As {@link #forEach}, but also goes on after a lasting failure, such as an answer that is too
+   * large, a query that throws or a halted group. It logs that failure and passes it to {@code
+   * onOutage} once, asks again at growing intervals of up to 2 s, and delivers the current answer
+   * when the cause has passed.
+   *
+   * @return is cancelled by {@link #close}. It fails only if the client is closed, or if a consumer
+   *     or the executor throws
+   * @throws IllegalStateException if another call is unfinished, or the watch is closed
+   */
+  public CompletableFuture<@Nullable Void> follow(
+      Executor executor, Consumer<? super A> onAnswer, Consumer<? super RaftException> onOutage) {
+    return subscribe(executor, onAnswer, onOutage, /* outlastsFailures= */ true);
+  }
+
+  private CompletableFuture<@Nullable Void> subscribe(
+      Executor executor,
+      Consumer<? super A> onAnswer,
+      Consumer<? super RaftException> onOutage,
+      boolean outlastsFailures) {
     Objects.requireNonNull(executor, "executor");
     Objects.requireNonNull(onAnswer, "onAnswer");
     Objects.requireNonNull(onOutage, "onOutage");
     CompletableFuture<@Nullable Void> future = begin();
-    new Subscription(future, executor, onAnswer, onOutage).start();
+    new Subscription<A>(this, calls, future, executor, onAnswer, onOutage, outlastsFailures)
+        .start();
     return future;
   }
 
@@ -137,10 +163,16 @@ public final class Watch<A> implements AutoCloseable {
     return future;
   }
 
-  private void post(CompletableFuture<?> future, Runnable task) {
+  /** Runs a task on the loop, or fails the future if the client is closed. */
+  void post(CompletableFuture<?> future, Runnable task) {
     if (!Wire.post(loop, task)) {
       future.completeExceptionally(refusal(ClientWatches.CLOSED));
     }
+  }
+
+  /** Completes the future with a changed answer, or with the current one. Called on the loop. */
+  void fetch(CompletableFuture<A> future, boolean awaitsChange) {
+    poll(future, awaitsChange ? seenTag : ByteString.EMPTY, answer -> true);
   }
 
   /** Completes the future with the first answer after that tag which meets the condition. */
@@ -212,68 +244,6 @@ public final class Watch<A> implements AutoCloseable {
     void cancel() {
       if (call != null) {
         calls.cancel(call);
-      }
-    }
-  }
-
-  /** One call of {@link #forEach}. It runs on the loop, except for the consumers. */
-  private final class Subscription {
-    private final CompletableFuture<?> future;
-    private final Executor executor;
-    private final Consumer<? super A> onAnswer;
-    private final Consumer<? super RaftException> onOutage;
-    private CompletableFuture<A> polled = new CompletableFuture<>();
-
-    Subscription(
-        CompletableFuture<?> future,
-        Executor executor,
-        Consumer<? super A> onAnswer,
-        Consumer<? super RaftException> onOutage) {
-      this.future = future;
-      this.executor = executor;
-      this.onAnswer = onAnswer;
-      this.onOutage = onOutage;
-    }
-
-    void start() {
-      var unused = future.whenComplete((none, why) -> Wire.post(loop, () -> polled.cancel(false)));
-      post(future, () -> fetch(ByteString.EMPTY));
-    }
-
-    private void fetch(ByteString tag) {
-      if (!future.isDone()) {
-        polled = new CompletableFuture<>();
-        var unused = polled.whenComplete(this::onPolled);
-        poll(polled, tag, answer -> true);
-      }
-    }
-
-    private void onPolled(A answer, @Nullable Throwable failure) {
-      if (failure == null) {
-        deliver(() -> onAnswer.accept(answer), () -> fetch(seenTag));
-      } else if (failure instanceof RaftException outage && outage.isRetryable()) {
-        deliver(() -> onOutage.accept(outage), () -> calls.later(() -> fetch(ByteString.EMPTY)));
-      } else {
-        future.completeExceptionally(failure);
-      }
-    }
-
-    private void deliver(Runnable consumer, Runnable then) {
-      try {
-        executor.execute(() -> consume(consumer, then));
-      } catch (RuntimeException e) {
-        future.completeExceptionally(e);
-      }
-    }
-
-    private void consume(Runnable consumer, Runnable then) {
-      try {
-        if (!future.isDone()) {
-          consumer.run();
-          post(future, then);
-        }
-      } catch (RuntimeException | Error e) {
-        future.completeExceptionally(e);
       }
     }
   }
