@@ -30,12 +30,14 @@ final class AddressLookup extends NameResolver.Factory {
   private final HostNames names = HostNames.system(System::nanoTime);
   private final String host;
   private final int port;
+  private final AddressRotation rotation;
   private final AtomicBoolean isChecking = new AtomicBoolean();
   private volatile @Nullable Executor executor;
   private volatile List<InetAddress> dialed = List.of();
   private volatile boolean hasMoved;
 
-  AddressLookup(InetSocketAddress target) {
+  AddressLookup(InetSocketAddress target, AddressRotation rotation) {
+    this.rotation = rotation;
     this.host = target.getHostString();
     this.port = target.getPort();
   }
@@ -60,7 +62,7 @@ final class AddressLookup extends NameResolver.Factory {
 
   private StatusOr<List<EquivalentAddressGroup>> resolve() {
     try {
-      dialed = names.resolve(host);
+      dialed = rotation.next(names.resolve(host));
       return StatusOr.fromValue(
           dialed.stream()
               .map(each -> new EquivalentAddressGroup(new InetSocketAddress(each, port)))

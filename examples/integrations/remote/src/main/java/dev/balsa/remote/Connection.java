@@ -21,10 +21,12 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.NullMarked;
@@ -78,16 +80,19 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private boolean hasSucceeded;
   private boolean isClosed;
 
+  /** It takes no more calls, and stays open only for the queries that its host is running. */
+  private boolean isDraining;
+
   Connection(String address, Hosts hosts) {
     this.address = address;
     this.hosts = hosts;
   }
 
   @SuppressWarnings("deprecation") // the alternative is a resolver that is registered JVM-wide
-  void open(Supplier<ChannelCredentials> credentials) {
+  void open(Supplier<ChannelCredentials> credentials, AddressRotation rotation) {
     try {
       InetSocketAddress target = Wire.address(address);
-      lookup = new AddressLookup(target);
+      lookup = new AddressLookup(target, rotation);
       // Each channel has its own TLS context and makes one connection, so no session is resumed.
       channel =
           NettyChannelBuilder.forAddress(
@@ -109,6 +114,10 @@ final class Connection implements StreamObserver<ResponseBatch> {
   }
 
   boolean isReady() {
+    return isEstablished() && !isDraining;
+  }
+
+  private boolean isEstablished() {
     return maxMessageBytes > 0 && !isClosed;
   }
 
@@ -221,7 +230,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   private String explain(Throwable error) {
     String why =
         error.getCause() == null ? String.valueOf(error.getMessage()) : error.getCause().toString();
-    if (isReady()) {
+    if (isEstablished()) {
       return why;
     }
     for (Throwable cause = error; cause != null; cause = cause.getCause()) {
@@ -262,6 +271,12 @@ final class Connection implements StreamObserver<ResponseBatch> {
   }
 
   void closeIfSilent(Duration timeout, long nowNanos) {
+    if (isDraining) {
+      if (!mayBeRunningQuery(timeout)) {
+        close(noResponse(timeout));
+      }
+      return;
+    }
     if (isClosed || (isReady() && sent.isEmpty())) {
       return;
     }
@@ -269,13 +284,34 @@ final class Connection implements StreamObserver<ResponseBatch> {
     // One slow shard must not cost the others their connection.
     if (Math.min(waited, nowNanos - receivedNanos) > timeout.toNanos()
         || waited > STUCK_TIMEOUTS * timeout.toNanos()) {
-      close("no response within attemptTimeout=" + timeout.toMillis() + " ms");
+      if (mayBeRunningQuery(timeout)) {
+        drain(noResponse(timeout));
+      } else {
+        close(noResponse(timeout));
+      }
     }
+  }
+
+  private static String noResponse(Duration timeout) {
+    return "no response within attemptTimeout=" + timeout.toMillis() + " ms";
+  }
+
+  /** A live server refuses a query that it cannot begin, so an unanswered one is running. */
+  private boolean mayBeRunningQuery(Duration timeout) {
+    return !liveness.isSilentFor(timeout)
+        && sent.values().stream().anyMatch(each -> each.attempt().call().awaitsQuery());
+  }
+
+  /** Gives up all calls but the queries. Repeating a slow one would occupy member after member. */
+  private void drain(String why) {
+    isDraining = true;
+    hosts.onDraining(this);
+    failAllBut(PendingCall::awaitsQuery, address + ": " + why);
   }
 
   /** Called at each tick. Leaves a host that is stopped or cut off, but not one that is slow. */
   void checkAlive(Duration pingTimeout) {
-    if (!isReady()) {
+    if (!isEstablished()) {
       // A deleted pod's address drops packets, so the attempt would last for attemptTimeout.
       if (!isClosed && lookup != null && lookup.hasMoved()) {
         close("its name has a new address");
@@ -283,6 +319,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
       return;
     }
     if (liveness.tick(!sent.isEmpty())) {
+      ping();
       hosts.onQuiet(this);
     }
     // A call that has met silence before waits longer, so that it ends even on a very slow link.
@@ -295,7 +332,7 @@ final class Connection implements StreamObserver<ResponseBatch> {
   }
 
   void ping() {
-    if (isReady()) {
+    if (isEstablished()) {
       liveness.ping(Objects.requireNonNull(channel));
     }
   }
@@ -328,9 +365,19 @@ final class Connection implements StreamObserver<ResponseBatch> {
     if (channel != null) {
       channel.shutdownNow();
     }
+    failAllBut(call -> false, detail);
+  }
+
+  private void failAllBut(Predicate<PendingCall> staysSent, String detail) {
     Failure unknown = Failures.unknown("UNREACHABLE", detail);
-    sent.values().forEach(each -> fail(each.attempt(), unknown));
-    sent.clear();
+    for (long id : List.copyOf(sent.keySet())) {
+      Attempt attempt = Objects.requireNonNull(sent.get(id)).attempt();
+      if (!staysSent.test(attempt.call())) {
+        sent.remove(id);
+        sentBytes -= attempt.call().payloadBytes();
+        fail(attempt, unknown);
+      }
+    }
     parked.values().forEach(each -> fail(each.attempt(), unknown));
     parked.clear();
     Failure refused = Failures.refused("UNREACHABLE", detail);

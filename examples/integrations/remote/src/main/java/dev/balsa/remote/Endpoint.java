@@ -21,6 +21,8 @@ final class Endpoint {
   /** Open or connecting, oldest first. */
   final List<Connection> connections = new ArrayList<>();
 
+  final AddressRotation rotation = new AddressRotation();
+
   /** Whether a host has ever answered here. */
   boolean hasWorked;
 

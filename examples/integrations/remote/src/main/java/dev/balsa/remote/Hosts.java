@@ -40,6 +40,10 @@ final class Hosts {
   private final boolean discovers;
   private final Map<String, Endpoint> endpoints = new LinkedHashMap<>();
   private final List<Runnable> waiters = new ArrayList<>();
+
+  /** The connections that only wait for slow queries. They belong to no endpoint. */
+  private final List<Connection> draining = new ArrayList<>();
+
   private List<String> known;
 
   /** The seeds that are not exactly one host's own address, and so may lead to any host. */
@@ -117,7 +121,10 @@ final class Hosts {
   }
 
   private List<Connection> connections() {
-    return endpoints.values().stream().flatMap(each -> each.connections.stream()).toList();
+    return Stream.concat(
+            endpoints.values().stream().flatMap(each -> each.connections.stream()),
+            draining.stream())
+        .toList();
   }
 
   /** The connections on which a host of the cluster has answered. */
@@ -130,7 +137,7 @@ final class Hosts {
     Endpoint endpoint = endpoint(address);
     Connection connection = new Connection(address, this);
     endpoint.connections.add(connection);
-    connection.open(tls != null ? tls : InsecureChannelCredentials::create);
+    connection.open(tls != null ? tls : InsecureChannelCredentials::create, endpoint.rotation);
     endpoint.onDialed();
     return connection;
   }
@@ -153,9 +160,20 @@ final class Hosts {
         if (!endpoint.isFailing) {
           return true;
         }
+      } else if (isNextAddressDue(endpoint) && !isClosed) {
+        endpoint.isFailing = true;
+        connect(address);
       }
     }
     return false;
+  }
+
+  /** gRPC goes on to a name's next IP address if one refuses, but not if one is silent. */
+  private static boolean isNextAddressDue(Endpoint endpoint) {
+    return endpoint.rotation.hasSeveral()
+        && endpoint.isConnecting()
+        && endpoint.ready() == null
+        && endpoint.millisSinceDial() >= REDIAL_MILLIS;
   }
 
   /** The same for all known addresses. */
@@ -225,7 +243,16 @@ final class Hosts {
     endpoint(connection.address).connections.forEach(Connection::ping);
   }
 
+  void onDraining(Connection connection) {
+    endpoint(connection.address).connections.remove(connection);
+    endpoint(connection.address).isFailing = true;
+    draining.add(connection);
+  }
+
   void onClosed(Connection connection, @Nullable String problem) {
+    if (draining.remove(connection)) {
+      return;
+    }
     endpoint(connection.address).connections.remove(connection);
     endpoint(connection.address).isFailing |= problem != null;
     lastProblem = problem != null ? problem : lastProblem;
@@ -234,7 +261,7 @@ final class Hosts {
 
   /** Why the last connection failed, if none works; otherwise null. */
   @Nullable String problem() {
-    return ready().isEmpty() ? lastProblem : null;
+    return ready().isEmpty() && draining.isEmpty() ? lastProblem : null;
   }
 
   /** The connected addresses, or else those that are being dialed. */

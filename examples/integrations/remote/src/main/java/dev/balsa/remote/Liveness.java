@@ -58,7 +58,12 @@ final class Liveness {
 
   /** Whether nothing has been received for this long, and no ping is in flight. */
   boolean isIdleFor(Duration time) {
-    return !isPinging && idleTicks * RemoteClient.TICK_MILLIS >= time.toMillis();
+    return !isPinging && isSilentFor(time);
+  }
+
+  /** Whether nothing has been received for this long, not even the answer to a ping. */
+  boolean isSilentFor(Duration time) {
+    return idleTicks * RemoteClient.TICK_MILLIS >= time.toMillis();
   }
 
   void ping(Channel channel) {

@@ -44,6 +44,11 @@ final class PendingCall {
     return request.hasWatch() && !request.getWatch().hasTimeoutMillis();
   }
 
+  /** Whether it is a query whose answer is due at once, and is still wanted. */
+  boolean awaitsQuery() {
+    return (request.hasQuery() || request.hasWatch()) && !mayPark() && !result.isDone();
+  }
+
   int payloadBytes() {
     return request.getCommand().size()
         + request.getQuery().size()

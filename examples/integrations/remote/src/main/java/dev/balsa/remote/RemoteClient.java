@@ -475,8 +475,10 @@ public final class RemoteClient<C, R, Q, A> implements AutoCloseable {
     /**
      * How long a host may take to connect, or leave all requests unanswered, before the client uses
      * another; 1 ms to 1 day, by default 10 s. Keep it above the servers' {@code requestTimeout}.
-     * While the host answers others, one request may take three times as long. A host at which only
-     * watches wait is pinged after 2 s without traffic, or after half of this time if that is less.
+     * While the host answers others, one request may take three times as long. A query that a live
+     * host is running is not repeated elsewhere, and has the whole {@link #timeout}. A host at
+     * which only watches wait is pinged after 2 s without traffic, or after half of this time if
+     * that is less.
      */
     public Builder attemptTimeout(Duration time) {
       attemptTimeout = checked("attemptTimeout", time);
