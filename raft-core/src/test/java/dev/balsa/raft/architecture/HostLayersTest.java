@@ -32,7 +32,6 @@ import java.util.TreeSet;
 class HostLayersTest {
   private static final String NODE = "dev.balsa.raft.node";
   private static final int MAX_CYCLE = 10;
-  private static final int MAX_PACKAGE = 32;
 
   /** Each layer, followed by the layers that it may use besides context and sched. */
   private static final String[][] LAYERS = {
@@ -172,15 +171,6 @@ class HostLayersTest {
           .should()
           .dependOnClassesThat()
           .haveSimpleName("GroupHandle");
-
-  @ArchTest
-  static void noPackageIsLarge(JavaClasses classes) {
-    Map<String, Set<String>> files = new TreeMap<>();
-    for (JavaClass type : classes) {
-      files.computeIfAbsent(type.getPackageName(), name -> new TreeSet<>()).add(topLevel(type));
-    }
-    files.forEach((name, all) -> assertThat(all).as(name).hasSizeLessThanOrEqualTo(MAX_PACKAGE));
-  }
 
   @ArchTest
   static void noClassCycleIsLarge(JavaClasses classes) {

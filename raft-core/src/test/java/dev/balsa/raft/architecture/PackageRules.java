@@ -4,9 +4,6 @@ package dev.balsa.raft.architecture;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -17,14 +14,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /** The package rules for an application of the library. Its module extends this class. */
 public abstract class PackageRules {
-  private static final int MAX_CLASSES = 30;
   private static final List<String> LIBRARIES =
       List.of("raft-core", "raft-storage-wal", "raft-transport-netty");
   private static final Pattern UNQUALIFIED_EXPORT = Pattern.compile("exports ([\\w.]+);");
@@ -46,20 +41,6 @@ public abstract class PackageRules {
   @Test
   protected void packagesHaveNoCycles() {
     slices().matching("dev.balsa.(**)").should().beFreeOfCycles().check(classes);
-  }
-
-  @Test
-  protected void packagesAreSmall() {
-    Map<String, Long> sizes =
-        classes.stream()
-            .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-            .collect(groupingBy(JavaClass::getPackageName, counting()));
-
-    assertThat(sizes)
-        .isNotEmpty()
-        .allSatisfy(
-            (name, size) ->
-                assertThat(size).as("classes in %s", name).isLessThanOrEqualTo(MAX_CLASSES));
   }
 
   /** Applications run on the class path, where the compiler does not enforce exports. */

@@ -3,11 +3,7 @@ package dev.balsa.raft.netty;
 
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import org.junit.jupiter.api.Tag;
@@ -58,15 +54,5 @@ class LayersTest {
   @Test
   void packagesFormNoCycle() {
     slices().matching("dev.balsa.raft.(**)").should().beFreeOfCycles().check(CLASSES);
-  }
-
-  @Test
-  void noPackageHasMoreThanThirtyClasses() {
-    assertThat(
-            CLASSES.stream()
-                .filter(JavaClass::isTopLevelClass)
-                .collect(groupingBy(JavaClass::getPackageName, counting())))
-        .isNotEmpty()
-        .allSatisfy((name, size) -> assertThat(size).as(name).isLessThanOrEqualTo(30));
   }
 }

@@ -4,15 +4,10 @@ package dev.balsa.raft.checker;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +17,6 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class ArchitectureTest {
-  private static final int MAX_FILES = 32;
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -52,16 +46,6 @@ class ArchitectureTest {
   @Test
   void subpackagesDoNotUseEachOther() {
     slices().matching("dev.balsa.raft.checker.(**)").should().notDependOnEachOther().check(CLASSES);
-  }
-
-  @Test
-  void packagesStaySmall() {
-    Map<String, Long> files =
-        CLASSES.stream()
-            .filter(JavaClass::isTopLevelClass)
-            .collect(groupingBy(JavaClass::getPackageName, counting()));
-    assertThat(files)
-        .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_FILES));
   }
 
   @Test

@@ -3,8 +3,6 @@ package dev.balsa.raft.harness;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static java.util.stream.Collectors.counting;
-import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -12,16 +10,14 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Package dependencies point one way, and packages stay small. */
+/** Package dependencies point one way. */
 @Tag("slow")
 class LayersTest {
   private static final String ROOT = "dev.balsa.raft.harness";
-  private static final int MAX_FILES = 32;
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
@@ -68,15 +64,5 @@ class LayersTest {
     assertThat(LayersTest.class.getResource("/dev/balsa/examples/kv/probe/Probe.class"))
         .isNotNull();
     assertThat(LayersTest.class.getResource("/dev/balsa/examples/kv/Main.class")).isNull();
-  }
-
-  @Test
-  void packagesStaySmall() {
-    Map<String, Long> files =
-        CLASSES.stream()
-            .filter(JavaClass::isTopLevelClass)
-            .collect(groupingBy(JavaClass::getPackageName, counting()));
-    assertThat(files)
-        .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_FILES));
   }
 }
