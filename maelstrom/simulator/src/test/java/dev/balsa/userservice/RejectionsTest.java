@@ -27,7 +27,10 @@ import java.util.function.Function;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** Both simulations compare rejections with the model. */
+/**
+ * Both simulations compare rejections with the model. Where a test reads a counterexample, every
+ * result of its workload is wrong in the same way, so it does not matter which one is reported.
+ */
 class RejectionsTest {
   record Change(long cents) {}
 
@@ -76,10 +79,18 @@ class RejectionsTest {
 
   private enum Kind {
     PREDICTS,
+    /** Clients only withdraw from the empty account, so the model rejects every command. */
+    PREDICTS_ALL,
+    /** Clients only withdraw, and the model allows any overdraft. */
+    PREDICTS_NONE,
     /** A plain model that returns -1 for an overdraft. */
     CHANGES_NOTHING,
     /** A plain model that accepts every change. */
     IGNORES;
+
+    Change draw(Chance chance) {
+      return new Change(this == PREDICTS_ALL || this == PREDICTS_NONE ? -1 : chance.below(10) - 6);
+    }
 
     <I> Model<Long, I, Long> model(Function<I, Change> change) {
       Model<Long, I, Long> sums =
@@ -91,12 +102,12 @@ class RejectionsTest {
                     ? new Model.Step<>(balance, -1L)
                     : new Model.Step<>(sum, sum);
               });
-      return this != PREDICTS
+      return this == CHANGES_NOTHING || this == IGNORES
           ? sums
           : RejectingModel.of(
               sums,
               (balance, input) ->
-                  balance + change.apply(input).cents() < 0
+                  this != PREDICTS_NONE && balance + change.apply(input).cents() < 0
                       ? Optional.of("overdrawn")
                       : Optional.empty());
     }
@@ -112,7 +123,7 @@ class RejectionsTest {
     @Override
     public Call<Account, Applied<Long>, Change, Long> call(
         Chance chance, long client, long sequence) {
-      Change change = new Change(chance.below(10) - 6);
+      Change change = kind.draw(chance);
       return switch (chance.below(3)) {
         case 0 -> Call.typed(change, CHANGES, change, sum -> sum);
         case 1 -> Call.inSession(change, CHANGES, change, sum -> sum);
@@ -139,7 +150,7 @@ class RejectionsTest {
 
     @Override
     public Change command(Chance chance, long shard) {
-      return new Change(chance.below(10) - 6);
+      return kind.draw(chance);
     }
 
     @Override
@@ -181,22 +192,30 @@ class RejectionsTest {
   }
 
   @Test
+  void aWrongRuleFailsAmongCorrectResults() {
+    for (Rule rule : List.of(ALWAYS, NEVER, WRONG_CODE)) {
+      assertThat(oneGroup(rule, Kind.PREDICTS).run(1).violation()).contains("Linearizability:");
+      assertThat(sharded(rule, Kind.PREDICTS).run(1).violation()).contains("Model:");
+    }
+  }
+
+  @Test
   void anUnexpectedRejectionFails() {
-    for (SeedResult result : both(ALWAYS, Kind.PREDICTS)) {
+    for (SeedResult result : both(ALWAYS, Kind.PREDICTS_NONE)) {
       assertThat(result.violation()).containsPattern("(->|returned) rejection \"overdrawn\"");
     }
   }
 
   @Test
   void aMissingRejectionFails() {
-    for (SeedResult result : both(NEVER, Kind.PREDICTS)) {
+    for (SeedResult result : both(NEVER, Kind.PREDICTS_ALL)) {
       assertThat(result.violation()).containsPattern("(expected|returns) rejection \"overdrawn\"");
     }
   }
 
   @Test
   void aWrongCodeFails() {
-    for (SeedResult result : both(WRONG_CODE, Kind.PREDICTS)) {
+    for (SeedResult result : both(WRONG_CODE, Kind.PREDICTS_ALL)) {
       assertThat(result.violation()).contains("rejection \"frozen\"", "rejection \"overdrawn\"");
     }
   }

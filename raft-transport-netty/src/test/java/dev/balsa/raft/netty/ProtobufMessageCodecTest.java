@@ -30,13 +30,13 @@ import java.util.Random;
 import java.util.zip.CRC32C;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
+import net.jqwik.api.GenerationMode;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProtobufMessageCodecTest {
@@ -57,9 +57,8 @@ class ProtobufMessageCodecTest {
     assertSame(back.message(), message);
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void everyTypeIsKnown(MessageType type) throws Exception {
+  @Property(generation = GenerationMode.EXHAUSTIVE)
+  void everyTypeIsKnown(@ForAll MessageType type) throws Exception {
     Message message = Messages.ofType(type).sample();
     assertThat(message.type()).isEqualTo(type);
     assertSame(codec.decode(ByteBuffer.wrap(bytes(3, message))).message(), message);
