@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionException;
  * may use only the API of 9230b7e9. Arguments: {@code REMOTE_ADDRESS BACKUP VERSION serve DIR ID
  * MEMBER...}, where {@code VERSION} is the application version that it supports.
  */
-public final class Level4Host extends Level3Host {
-  private Level4Host(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
+public class Level4Host extends Level3Host {
+  Level4Host(RaftHost host, Shards<Counters.Command, Long, Counters> shards) {
     super(host, shards);
   }
 

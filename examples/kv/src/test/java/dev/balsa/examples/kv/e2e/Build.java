@@ -23,6 +23,7 @@ enum Build {
   RELEASE_1A2188A8("1a2188a", 2),
   RELEASE_D34FCF15("d34fcf1", 3),
   RELEASE_9230B7E9("9230b7e", 4),
+  RELEASE_792C0118("792c011", 5),
   CURRENT("", RaftHost.supportedFeatureLevel());
 
   /** For {@code @MethodSource}. */
@@ -43,6 +44,10 @@ enum Build {
   /** For {@code @MethodSource}: the releases with migrations, automatic skips and service ids. */
   static final String RELEASES_SINCE_LEVEL_4 =
       "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel4";
+
+  /** For {@code @MethodSource}: the releases with ordered sessions and migration hashes. */
+  static final String RELEASES_SINCE_LEVEL_5 =
+      "dev.balsa.examples.kv.e2e.Build#releasesSinceLevel5";
 
   private final String directory;
   private final int featureLevel;
@@ -70,6 +75,10 @@ enum Build {
 
   static Stream<Build> releasesSinceLevel4() {
     return releases().filter(release -> release.featureLevel >= 4);
+  }
+
+  static Stream<Build> releasesSinceLevel5() {
+    return releases().filter(release -> release.featureLevel >= 5);
   }
 
   /**

@@ -39,7 +39,7 @@ class Level3UpgradeIT {
   }
 
   static Stream<Build> releases() {
-    return Build.upgradeSources(Build.RELEASE_D34FCF15);
+    return Build.upgradeSources(Build.RELEASE_D34FCF15, Build.RELEASE_9230B7E9);
   }
 
   @ParameterizedTest

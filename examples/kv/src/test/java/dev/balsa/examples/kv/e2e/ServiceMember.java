@@ -130,7 +130,7 @@ final class ServiceMember {
     }
   }
 
-  private Path log() {
+  Path log() {
     return Path.of(directory + ".log");
   }
 

@@ -43,7 +43,7 @@ class ServiceUpgradeIT {
   }
 
   static Stream<Build> releases() {
-    return Build.upgradeSources(Build.RELEASE_C2F0D16D);
+    return Build.upgradeSources(Build.RELEASE_C2F0D16D, Build.RELEASE_9230B7E9);
   }
 
   @ParameterizedTest

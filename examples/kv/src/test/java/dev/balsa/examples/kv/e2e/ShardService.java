@@ -113,8 +113,14 @@ final class ShardService implements AutoCloseable {
   }
 
   void startClient(Build build) throws IOException {
+    startClient(build, "RemoteLoad");
+  }
+
+  /** Starts a client's program, whose arguments are the hosts' remote addresses. */
+  ServiceMember startClient(Build build, String main) throws IOException {
     client.kill();
-    client.start(build, usual -> command(build, "RemoteLoad", remoteAddresses.stream()));
+    client.start(build, usual -> command(build, main, remoteAddresses.stream()));
+    return client;
   }
 
   /** Creates the shards on all hosts, with version 2, lease reads and a session each. */
