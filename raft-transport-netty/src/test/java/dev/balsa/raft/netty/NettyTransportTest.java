@@ -30,6 +30,7 @@ import dev.balsa.raft.spi.Transport.HandshakeRefusal;
 import dev.balsa.raft.spi.Transport.RefusedHandshake;
 import dev.balsa.raft.spi.Transport.SnapshotRequest;
 import dev.balsa.raft.spi.dns.HostNames;
+import dev.balsa.raft.testkit.Loopback;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -911,6 +912,7 @@ class NettyTransportTest {
 
   @Test
   void peersAreReachedOverIpv6() throws Exception {
+    Loopback.assumeAvailable("::1");
     NettyTransport six = NettyTransport.builder().bind("[::1]:0").build();
     open.add(six);
     six.start(new LogIdentity(CLUSTER, TWO, 1), listener);

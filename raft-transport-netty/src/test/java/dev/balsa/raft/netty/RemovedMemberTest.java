@@ -13,6 +13,7 @@ import dev.balsa.raft.model.Member;
 import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.MembershipChange;
 import dev.balsa.raft.model.RoleType;
+import dev.balsa.raft.netty.address.NameResolver;
 import dev.balsa.raft.node.HostMetrics;
 import dev.balsa.raft.node.Members;
 import dev.balsa.raft.node.Metric;
@@ -28,6 +29,7 @@ import dev.balsa.raft.spi.Transport.SnapshotRequest;
 import dev.balsa.raft.testkit.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Hosts with two groups over TLS. Member 1 is the only voter, so it always leads; 2 and 3 are
- * learners. Each has a certificate for its own loopback address.
+ * learners. Each has a certificate for its own host name.
  */
 @Tag("S8")
 @Timeout(120)
@@ -111,7 +113,7 @@ class RemovedMemberTest {
   }
 
   private static String hostOf(long id) {
-    return "127.0.0." + id;
+    return "member-" + id + ".test";
   }
 
   private static MemberId member(long id) {
@@ -122,16 +124,25 @@ class RemovedMemberTest {
     return hosts.get(1L).group(group);
   }
 
+  private NameResolver allOnLoopback() {
+    return new NameResolver(
+        directory.resolve("no-hosts"),
+        name -> InetAddress.getAllByName("127.0.0.1"),
+        System::nanoTime);
+  }
+
   private NettyTransport transport(String bind, String certifiedHost) {
     return NettyTransport.builder()
         .bind(bind)
         .tls(authority.certificates(certifiedHost))
+        .options(options -> options.resolver = allOnLoopback())
         .options(options -> options.reconnect(Duration.ofMillis(20), Duration.ofMillis(200)))
         .build();
   }
 
   private void start(long id) throws IOException {
-    NettyTransport transport = transport(addresses.get(id), hostOf(id));
+    NettyTransport transport =
+        transport(addresses.get(id).replace(hostOf(id), "127.0.0.1"), hostOf(id));
     RaftHost host =
         RaftHost.manualBuilder(HostThreads.clock())
             .storage(disks.get(id))

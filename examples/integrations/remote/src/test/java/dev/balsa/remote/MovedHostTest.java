@@ -4,6 +4,7 @@ package dev.balsa.remote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.testkit.Loopback;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -13,18 +14,21 @@ import java.util.List;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 
 /** A name changes its address. The JVM does not know this hosts file, so its cache cannot help. */
-@DisabledOnOs(value = OS.MAC, disabledReason = "has only one loopback address")
 class MovedHostTest extends RemoteFixture {
   private static final String HOSTS_FILE = "jdk.net.hosts.file";
   private Path hosts;
   private int port;
+
+  @BeforeAll
+  static void requireMoreAddresses() {
+    Loopback.assumeAvailable("127.0.0.2");
+  }
 
   @BeforeEach
   void startAHost() throws Exception {

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.service.TypedClient;
 import dev.balsa.raft.shard.Shards;
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.testkit.Loopback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -19,22 +20,25 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.FileSystemUtils;
 
-@DisabledOnOs(value = OS.MAC, disabledReason = "has only one loopback address")
 class PodsTest extends Applications {
   private final Map<Integer, ConfigurableApplicationContext> pods = new TreeMap<>();
   private Class<?> kind = OneGroup.class;
   private int port;
+
+  @BeforeAll
+  static void requireMoreAddresses() {
+    Loopback.assumeAvailable("127.0.0.10");
+  }
 
   @BeforeEach
   void choosePort() throws IOException {

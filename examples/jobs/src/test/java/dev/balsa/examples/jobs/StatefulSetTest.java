@@ -4,6 +4,7 @@ package dev.balsa.examples.jobs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.balsa.raft.testkit.FreePorts;
+import dev.balsa.raft.testkit.Loopback;
 import dev.balsa.remote.RemoteClient;
 import java.io.File;
 import java.io.IOException;
@@ -21,12 +22,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.util.FileSystemUtils;
 
@@ -36,7 +36,6 @@ import org.springframework.util.FileSystemUtils;
  */
 @Tag("e2e")
 @Timeout(900)
-@DisabledOnOs(value = OS.MAC, disabledReason = "has only one loopback address")
 class StatefulSetTest {
   @TempDir Path directory;
   private final Map<String, Process> processes = new TreeMap<>();
@@ -45,6 +44,11 @@ class StatefulSetTest {
   private int httpPort;
   private int managementPort;
   private Image image;
+
+  @BeforeAll
+  static void requireMoreAddresses() {
+    Loopback.assumeAvailable("127.0.0.10");
+  }
 
   @BeforeEach
   void readTheManifest() throws IOException {

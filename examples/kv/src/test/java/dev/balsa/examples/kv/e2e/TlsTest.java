@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.balsa.examples.kv.launcher.LocalCluster;
 import dev.balsa.examples.kv.launcher.MemberProcess;
 import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.raft.testkit.Loopback;
 import io.etcd.jetcd.ByteSequence;
 import io.grpc.netty.GrpcSslContexts;
 import io.netty.pkitesting.CertificateBuilder;
@@ -51,6 +52,7 @@ class TlsTest {
   @BeforeAll
   static void start() throws Exception {
     Shell.require("etcdctl", "etcd-client");
+    Loopback.assumeAvailable("127.0.0.2", "127.0.0.3");
     X509Bundle authority = builder("authority").setIsCertificateAuthority(true).buildSelfSigned();
     X509Bundle clients = builder("clients").setIsCertificateAuthority(true).buildSelfSigned();
     Files.writeString(home.resolve("clients-ca.crt"), clients.getCertificatePEM());
