@@ -85,6 +85,9 @@
                   <fileset dir="service/target/classes" excludes="module-info.class META-INF/**"/>
                   <preserveintarget includes="module-info.class META-INF/**"/>
                 </sync>
+                <copy todir="${project.build.testOutputDirectory}/META-INF">
+                  <fileset dir="${maven.multiModuleProjectDirectory}" includes="LICENSE NOTICE"/>
+                </copy>
               </target>
             </configuration>
           </execution>
@@ -100,9 +103,6 @@
                   <fileset dir="algorithm/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
                   <fileset dir="host/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
                   <fileset dir="service/target/test-classes" excludes="**/*Test.class **/*Test$*.class" erroronmissingdir="false"/>
-                </copy>
-                <copy todir="${project.build.testOutputDirectory}/META-INF">
-                  <fileset dir="${maven.multiModuleProjectDirectory}" includes="LICENSE NOTICE"/>
                 </copy>
               </target>
             </configuration>
@@ -135,10 +135,26 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The contract suites that every LogEngine and Transport passes, and the package rules for applications. -->
+            <!--
+              The Protobuf plugin resolves a module's test dependencies even for "mvn compile". So the test jar must exist by
+              then, if only empty. The next execution fills it.
+            -->
+            <id>attach-test-jar</id>
+            <phase>compile</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>
+          </execution>
+          <execution>
+            <!-- The contract suites that every LogEngine and Transport passes, and the package rules for applications. -->
+            <id>fill-test-jar</id>
+            <phase>test-compile</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <attach>false</attach>
+            </configuration>
           </execution>
         </executions>
       </plugin>

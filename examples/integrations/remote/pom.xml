@@ -137,11 +137,28 @@
         </configuration>
         <executions>
           <execution>
-            <!-- The fixtures that balsa-admin's tests share. -->
+            <!-- A placeholder for "mvn compile", as in raft-core's POM. -->
+            <id>attach-test-jar</id>
+            <phase>compile</phase>
             <goals>
               <goal>test-jar</goal>
             </goals>
             <configuration>
+              <testClassesDirectory>${project.build.outputDirectory}</testClassesDirectory>
+              <includes>
+                <include>META-INF/LICENSE</include>
+              </includes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The fixtures that balsa-admin's tests share. -->
+            <id>fill-test-jar</id>
+            <phase>test-compile</phase>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <attach>false</attach>
               <includes>
                 <include>**/Test*.class</include>
                 <include>**/ResumingServer.class</include>
