@@ -13,6 +13,7 @@ import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupHealth;
 import dev.balsa.raft.node.context.GroupPart;
 import dev.balsa.raft.node.context.GroupTask;
+import dev.balsa.raft.node.context.HeapViews;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.LogText;
 import dev.balsa.raft.node.context.Suspension;
@@ -540,7 +541,9 @@ public final class GroupApplier<R> {
    * calls {@code onRefused} instead if the state must not be stored.
    */
   public void takeSnapshot(
-      BiConsumer<Long, StateMachine.Snapshot> onViewed, Consumer<Throwable> onRefused) {
+      HeapViews views,
+      BiConsumer<Long, StateMachine.Snapshot> onViewed,
+      Consumer<Throwable> onRefused) {
     if (health.hasFailed()) {
       return;
     }
@@ -550,7 +553,9 @@ public final class GroupApplier<R> {
       return;
     }
     try {
+      long before = context.clock.nanoTime();
       SnapshotView snapshot = new SnapshotView(machine.snapshot());
+      views.onViewed(control() == null ? "snapshot()" : "state()", before);
       view = snapshot;
       long index = applied;
       group.post(

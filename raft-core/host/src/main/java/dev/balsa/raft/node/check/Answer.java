@@ -28,13 +28,13 @@ record Answer(
   enum Stage {
     /** It has not reached the entry. */
     WAITING,
-    /** The same, and it is hashing for another check. */
+    /** The same, and it is hashing for another check, or writing a snapshot of a heap state. */
     OCCUPIED,
     HASHING,
     DONE,
     /** It has passed the entry without a result. */
     SKIPPED,
-    /** It was hashing for another check when it reached the entry. */
+    /** It was occupied when it reached the entry, or an urgent snapshot cancelled its hash. */
     COLLIDED,
     FAILED;
 

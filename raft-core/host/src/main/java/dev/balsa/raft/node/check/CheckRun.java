@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CheckRun {
-  /** Each step that fails or collides with another member's check uses one. */
+  /** Each step that fails or collides with another member's check or a snapshot uses one. */
   private static final int MAX_RETRIES = 3;
 
   /** For how many election timeouts a new or restarted group may lack its feature level. */

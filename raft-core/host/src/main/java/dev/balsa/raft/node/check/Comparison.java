@@ -47,7 +47,8 @@ final class Comparison {
             : switch (answer.stage()) {
               case FAILED -> answer.text();
               case HASHING -> "its hash makes no progress";
-              case COLLIDED -> "it was busy with another check";
+              case COLLIDED ->
+                  "its state was not compared, because it was busy with another check or a snapshot";
               case SKIPPED -> "it restarted, or its state was replaced, during the check";
               default -> "it has applied only up to index " + answer.progress();
             };

@@ -16,9 +16,10 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,12 +39,14 @@ final class Hashing extends Task {
   private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final HostContext context;
-  private final View view;
-  private final Snapshot state;
   private final Consumer<Answer> onEnd;
 
-  /** The thread that sets it releases the view. */
-  private final AtomicBoolean isTaken = new AtomicBoolean();
+  /**
+   * The thread that takes the view out releases it. A cancelled task in a queue so holds no copy.
+   */
+  private final AtomicReference<@Nullable View> untaken;
+
+  private volatile boolean hasYielded;
 
   private final CountDownLatch cancelled = new CountDownLatch(1);
 
@@ -52,25 +55,25 @@ final class Hashing extends Task {
 
   Hashing(HostContext context, View view, Consumer<Answer> onEnd) {
     this.context = context;
-    this.view = view;
-    this.state = Objects.requireNonNull(view.state());
+    this.untaken = new AtomicReference<>(view);
     this.onEnd = onEnd;
   }
 
   @Override
   public void run() {
     synchronized (inUse) {
-      if (isTaken.compareAndSet(false, true)) {
-        end(hash());
+      View view = untaken.getAndSet(null);
+      if (view != null) {
+        end(view, hash(view));
       }
     }
   }
 
-  private Answer hash() {
+  private Answer hash(View view) {
     Answer answer;
     try {
       Sink sink = new Sink();
-      state.writeTo(sink);
+      stateOf(view).writeTo(sink);
       String hash = HexFormat.of().formatHex(sink.digest.digest(), 0, HASH_BYTES);
       answer = new Answer(Stage.DONE, sink.bytes, view.format(), view.sessions(), hash);
     } catch (Throwable e) {
@@ -80,12 +83,20 @@ final class Hashing extends Task {
       answer = Answer.failed(e.toString());
     }
     // A view that swallows the stream's exception would give the hash of a part of the state.
-    return isCancelled() ? Answer.of(Stage.SKIPPED, 0) : answer;
+    return isCancelled() ? cancellation() : answer;
   }
 
-  private void end(Answer answer) {
+  private Answer cancellation() {
+    return Answer.of(hasYielded ? Stage.COLLIDED : Stage.SKIPPED, 0);
+  }
+
+  private static Snapshot stateOf(View view) {
+    return Objects.requireNonNull(view.state());
+  }
+
+  private void end(View view, Answer answer) {
     try {
-      state.release();
+      stateOf(view).release();
     } catch (Throwable e) {
       LOG.warn("a state machine could not release the view of a state check", e);
     }
@@ -105,9 +116,21 @@ final class Hashing extends Task {
   void cancelAndWait() {
     cancel();
     synchronized (inUse) {
-      if (isTaken.compareAndSet(false, true)) {
-        end(Answer.of(Stage.SKIPPED, 0));
-      }
+      endIfQueued();
+    }
+  }
+
+  /** Cancels with an answer that makes the check start again. Does not wait for a running hash. */
+  void yieldToSnapshot() {
+    hasYielded = true;
+    cancel();
+    endIfQueued();
+  }
+
+  private void endIfQueued() {
+    View view = untaken.getAndSet(null);
+    if (view != null) {
+      end(view, cancellation());
     }
   }
 

@@ -2,8 +2,11 @@
 package dev.balsa.raft.node.check;
 
 import dev.balsa.raft.node.check.Answer.Stage;
+import dev.balsa.raft.node.context.GroupHandle;
+import dev.balsa.raft.node.context.HeapViews;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.Task;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.util.LinkedHashMap;
@@ -29,7 +32,9 @@ final class LocalChecks implements CheckControl.Observer {
   private static final int DERIVED_FEATURE_LEVEL = 5;
 
   private final HostContext context;
+  private final GroupHandle group;
   private final CheckControl control;
+  private final HeapViews views;
   private volatile boolean hashesDerivedState;
 
   // Guarded by this. By check id; the one that was asked about last is last.
@@ -37,9 +42,11 @@ final class LocalChecks implements CheckControl.Observer {
   private @Nullable Hashing hashing;
   private boolean isStopped;
 
-  LocalChecks(HostContext context, CheckControl control) {
+  LocalChecks(HostContext context, GroupHandle group, CheckControl control, HeapViews views) {
     this.context = context;
+    this.group = group;
     this.control = control;
+    this.views = views;
   }
 
   /** Sets the group's feature level, before a check is announced. */
@@ -48,12 +55,26 @@ final class LocalChecks implements CheckControl.Observer {
   }
 
   /**
-   * Answers a question, which also announces the check.
+   * Answers a question, which also announces the check. For the loop.
    *
    * @param index the index of its entry; 0 if that is not known yet
    * @param applied this replica's applied index, read before this call
    */
   synchronized Answer answer(long id, long index, long applied) {
+    long now = group.ticks();
+    Answer answer = progressOf(id, index, applied, now);
+    // Otherwise, a member that writes one snapshot after another would never be compared.
+    views.setReserved(
+        now,
+        switch (answer.stage()) {
+          case OCCUPIED, COLLIDED -> true;
+          case WAITING -> views.isReserved(now);
+          default -> false;
+        });
+    return answer;
+  }
+
+  private Answer progressOf(long id, long index, long applied, long now) {
     Answer known = checks.get(id);
     if (known == null) {
       known = Answer.of(Stage.WAITING, 0);
@@ -67,7 +88,7 @@ final class LocalChecks implements CheckControl.Observer {
     if (index > 0 && applied >= index) {
       return Answer.of(Stage.SKIPPED, 0);
     }
-    return index == 0 && hashing != null
+    return index == 0 && (hashing != null || views.isSnapshotAwaited(now))
         ? Answer.of(Stage.OCCUPIED, hashed)
         : Answer.of(Stage.WAITING, applied);
   }
@@ -84,6 +105,21 @@ final class LocalChecks implements CheckControl.Observer {
     if (!begin(id)) {
       return;
     }
+    try {
+      takeView(id, index, source);
+    } finally {
+      endUnlessHashing();
+    }
+  }
+
+  private synchronized void endUnlessHashing() {
+    if (hashing == null) {
+      views.endCheck();
+    }
+  }
+
+  private void takeView(long id, long index, Callable<CheckControl.View> source) {
+    long before = context.clock.nanoTime();
     CheckControl.View view;
     try {
       view = source.call();
@@ -93,6 +129,7 @@ final class LocalChecks implements CheckControl.Observer {
       return;
     }
     if (view.state() != null) {
+      views.onViewed("canonicalState()", before);
       start(new Hashing(context, view, answer -> onHashed(id, answer)));
       return;
     }
@@ -102,17 +139,28 @@ final class LocalChecks implements CheckControl.Observer {
       remember(id, sessionsOnly);
       return;
     }
-    // The sessions are compared even if this hash fails or is cancelled.
+    // The sessions are compared even if this hash fails, or a restore cancels it.
     start(
         new Hashing(
             context,
             new CheckControl.View(view.format(), view.sessions(), derived),
-            end -> onHashed(id, end.stage() == Stage.DONE ? end.asDerived() : sessionsOnly)));
+            end -> onHashed(id, derivedAnswer(end, sessionsOnly))));
+  }
+
+  private static Answer derivedAnswer(Answer end, Answer sessionsOnly) {
+    return switch (end.stage()) {
+      case DONE -> end.asDerived();
+      case COLLIDED -> end;
+      default -> sessionsOnly;
+    };
   }
 
   private @Nullable Snapshot derivedState(long index) {
     try {
-      return hashesDerivedState ? control.derivedState() : null;
+      long before = context.clock.nanoTime();
+      Snapshot state = hashesDerivedState ? control.derivedState() : null;
+      views.onViewed("state()", before);
+      return state;
     } catch (RuntimeException e) {
       LOG.warn("a state check compares only the sessions at index {}: state() threw", index, e);
       return null;
@@ -134,21 +182,33 @@ final class LocalChecks implements CheckControl.Observer {
     if (isStopped || known == null || known.stage() != Stage.WAITING) {
       return false;
     }
-    remember(id, Answer.of(hashing == null ? Stage.HASHING : Stage.COLLIDED, 0));
-    return hashing == null;
+    // As an apply task, the cancellation runs after the view has been taken.
+    Runnable cancel = () -> group.applies().add(Task.of(this::yieldToSnapshot));
+    boolean isFree = hashing == null && views.maybeBeginCheck(cancel);
+    remember(id, Answer.of(isFree ? Stage.HASHING : Stage.COLLIDED, 0));
+    return isFree;
+  }
+
+  private void yieldToSnapshot() {
+    Hashing current = current();
+    if (current != null) {
+      current.yieldToSnapshot();
+    }
+  }
+
+  private synchronized @Nullable Hashing current() {
+    return hashing;
   }
 
   private synchronized void onHashed(long id, Answer answer) {
     hashing = null;
+    views.endCheck();
     remember(id, answer);
   }
 
   @Override
   public void releaseView() {
-    Hashing current;
-    synchronized (this) {
-      current = hashing;
-    }
+    Hashing current = current();
     if (current != null) {
       current.cancelAndWait();
     }

@@ -11,6 +11,7 @@ import dev.balsa.raft.node.StateCheck;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HeapViews;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.Runbook;
 import dev.balsa.raft.node.context.Topics;
@@ -70,14 +71,15 @@ public final class StateChecks implements GroupPart {
       GroupCore core,
       MemberQueries queries,
       RequestInbox requests,
-      CheckControl control) {
+      CheckControl control,
+      HeapViews views) {
     this.context = context;
     this.group = group;
     this.core = core;
     this.queries = queries;
     this.requests = requests;
     this.control = control;
-    this.local = new LocalChecks(context, control);
+    this.local = new LocalChecks(context, group, control, views);
     this.schedule =
         context.options.stateCheckInterval().isZero()
             ? null

@@ -164,7 +164,9 @@ public final class GroupFeatures<R> {
     this.leases = new GroupLeases(context, shared, clients, sleep, requests);
     this.waiters = new Waiters(context, loop, applier, host.delays());
     this.checks =
-        checked == null ? null : new StateChecks(context, loop, core, queries, requests, checked);
+        checked == null
+            ? null
+            : new StateChecks(context, loop, core, queries, requests, checked, snapshots.views());
     SuspensionWatch suspension =
         new SuspensionWatch(context, loop, core, status::last, leaderTerm, loop::checkEntries);
     EntrySkipper skipper = applier.skipper();

@@ -10,6 +10,7 @@ import dev.balsa.raft.node.apply.GroupApplier;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.GroupPart;
+import dev.balsa.raft.node.context.HeapViews;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.context.SnapshotSupply;
 import dev.balsa.raft.node.durable.CheckpointServer;
@@ -57,6 +58,7 @@ public final class GroupSnapshots implements GroupPart {
   private final LogBudget budget;
   private final LogTrimmer trimmer;
   private final SnapshotSupply supply;
+  private final HeapViews views;
 
   /** Taken, and not yet reported to the listener; oldest first. */
   private final ArrayDeque<SnapshotMetadata> taken = new ArrayDeque<>(0);
@@ -76,6 +78,9 @@ public final class GroupSnapshots implements GroupPart {
 
   private boolean isTaking;
   private boolean isHeld;
+
+  /** Why the snapshot that waits for a state check is due; null if none waits. */
+  private Reason deferred;
 
   private int failures;
 
@@ -109,6 +114,7 @@ public final class GroupSnapshots implements GroupPart {
     this.applier = applier;
     this.supply = new SnapshotSupply(context, group);
     this.durable = applier.durable();
+    this.views = new HeapViews(context, group.id(), durable == null);
     this.flusher = durable == null ? null : new Flusher(context, group, core, durable);
     this.checkpoints =
         durable == null ? null : new CheckpointServer(context, group, core, durable, supply);
@@ -145,6 +151,10 @@ public final class GroupSnapshots implements GroupPart {
 
   public SnapshotSupply supply() {
     return supply;
+  }
+
+  public HeapViews views() {
+    return views;
   }
 
   public LogTrimmer trimmer() {
@@ -296,6 +306,9 @@ public final class GroupSnapshots implements GroupPart {
     if (isTaking || fetcher.isFetching() || cleaner.isRecording()) {
       return;
     }
+    if (!isStateSuspect() && maybeDefer(why)) {
+      return;
+    }
     awaiting = asked;
     asked = new ArrayList<>();
     if (maybeRefuse()) {
@@ -310,7 +323,7 @@ public final class GroupSnapshots implements GroupPart {
     if (flusher == null) {
       Consumer<Throwable> onRefused =
           cause -> onWriteFailed(core.status().appliedIndex(), "viewing the state", cause);
-      group.applies().add(Task.of(() -> applier.takeSnapshot(this::onTaken, onRefused)));
+      group.applies().add(Task.of(() -> applier.takeSnapshot(views, this::onTaken, onRefused)));
     } else {
       flusher.flush(
           applier::reportApplied,
@@ -319,12 +332,40 @@ public final class GroupSnapshots implements GroupPart {
     }
   }
 
+  /** A state check is cancelled only for a snapshot that the disk or a member needs. */
+  private boolean maybeDefer(Reason why) {
+    boolean isUrgent =
+        isFull || schedule.isSpaceLow() || why == Reason.PEER || why == Reason.REPAIR;
+    if (views.maybeBeginSnapshot(group.ticks(), isUrgent)) {
+      deferred = null;
+      return false;
+    }
+    if (deferred == null) {
+      group.touch();
+    }
+    deferred = why;
+    return true;
+  }
+
+  private void retryDeferred() {
+    Reason why = deferred;
+    deferred = null;
+    maybeTake(why);
+    if (deferred == null && !isTaking) {
+      views.endSnapshot();
+    }
+  }
+
+  private boolean isStateSuspect() {
+    return core.isRestoring() || group.health().stateFence().isRaised();
+  }
+
   /**
    * While the state is damaged, and to be replaced by the leader's, nobody gets a snapshot of it:
    * the log would begin with that, and the damage outlive a restart.
    */
   private boolean maybeRefuse() {
-    if (!core.isRestoring() && !group.health().stateFence().isRaised()) {
+    if (!isStateSuspect()) {
       return false;
     }
     Refusal refusal = new Refusal(Refusal.Reason.RESTORING, core.status().leader());
@@ -362,6 +403,7 @@ public final class GroupSnapshots implements GroupPart {
       long bytes;
       try (SnapshotStore.Sink sink = store.create(group.id(), snapshot)) {
         SnapshotOutput.write(view, sink, () -> context.state.stopping || group.isStopped());
+        views.endSnapshot();
         bytes = sink.position();
         sink.commit();
       }
@@ -437,6 +479,7 @@ public final class GroupSnapshots implements GroupPart {
     group.touch();
     endAwaiting(ask -> ask.fail(cause));
     supply.snapshot.end();
+    views.endSnapshot();
     isTaking = false;
     schedule.onFailed(index);
     retryPause.begin(group.ticks());
@@ -449,6 +492,7 @@ public final class GroupSnapshots implements GroupPart {
     List<SnapshotAsk> answered = awaiting;
     awaiting = List.of();
     supply.snapshot.end();
+    views.endSnapshot();
     isTaking = false;
     schedule.onLatest(index);
     schedule.onStorageFull(isFull);
@@ -550,6 +594,9 @@ public final class GroupSnapshots implements GroupPart {
 
   @Override
   public long dueTick() {
+    if (deferred != null) {
+      return EACH_TICK;
+    }
     return flusher == null ? retryAt : Math.min(retryAt, flusher.dueTick());
   }
 
@@ -557,6 +604,9 @@ public final class GroupSnapshots implements GroupPart {
   public void onTick(long now) {
     if (flusher != null) {
       flusher.onTick(now);
+    }
+    if (deferred != null) {
+      retryDeferred();
     }
     if (now >= retryAt) {
       retryAt = Long.MAX_VALUE;

@@ -201,6 +201,10 @@ final class SnapshotSchedule {
     }
   }
 
+  boolean isSpaceLow() {
+    return isSpaceLow;
+  }
+
   void onSpaceLow(boolean low) {
     isSpaceLow = low;
     if (low && uncovered > 0 && isWorth(LOG_SHARE_ON_LOW_SPACE)) {
