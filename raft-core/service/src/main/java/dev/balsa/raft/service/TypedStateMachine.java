@@ -12,6 +12,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -79,16 +80,18 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
 
   @Override
   public final Snapshot snapshot() {
-    Map<byte[], byte[]> rows = table.rows.copy();
+    List<Map<byte[], byte[]>> pages = table.rows.view();
     Snapshot view = stateView();
     int version = control.appliedVersion;
     return stream -> {
       DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
       out.writeByte(VERSION);
-      out.writeInt(rows.size());
-      for (Map.Entry<byte[], byte[]> row : rows.entrySet()) {
-        Encoding.writeBytes(row.getKey(), out);
-        Encoding.writeBytes(row.getValue(), out);
+      out.writeInt(pages.stream().mapToInt(Map::size).sum());
+      for (Map<byte[], byte[]> page : pages) {
+        for (Map.Entry<byte[], byte[]> row : page.entrySet()) {
+          Encoding.writeBytes(row.getKey(), out);
+          Encoding.writeBytes(row.getValue(), out);
+        }
       }
       out.flush();
       for (String component : SnapshotMode.write(view, stream)) {

@@ -30,7 +30,8 @@ class OrderedTableTest {
 
   private String sessionRow() {
     SessionRows rows = ((TypedMachine<?, ?>) (Object) log.machine).table.rows;
-    return HexFormat.of().formatHex(rows.ofKind(SessionRows.SESSION).firstEntry().getValue());
+    return HexFormat.of()
+        .formatHex(rows.get(rows.keysOf(SessionRows.SESSION, (key, row) -> true).get(0)));
   }
 
   @ParameterizedTest

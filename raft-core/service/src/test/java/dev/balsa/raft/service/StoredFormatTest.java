@@ -242,7 +242,8 @@ class StoredFormatTest {
         .hasToString("null at index 1 (duplicate)");
     assertThatThrownBy(table.applyCommand(malformed, 4, () -> "again")::value)
         .hasMessageContainingAll("RESULT_UNREADABLE", "applied at index 2");
-    assertThat(table.rows.ofKind(SessionRows.KEY).values())
+    assertThat(table.rows.keysOf(SessionRows.KEY, (key, row) -> true))
+        .map(table.rows::get)
         .map(HEX::formatHex)
         .containsExactly(
             hex("0000000000000000 ffffffffffffffff" + FINGERPRINT + "00"),
