@@ -86,6 +86,7 @@
     <snakeyaml.version>2.5</snakeyaml.version>
     <prometheus.version>1.10.0</prometheus.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <pcollections.version>5.0.0</pcollections.version>
     <gson.version>2.14.0</gson.version>
     <jackson.version>2.21.0</jackson.version>
     <spring-security.version>7.2.0</spring-security.version>
@@ -298,6 +299,11 @@
         <groupId>org.hdrhistogram</groupId>
         <artifactId>HdrHistogram</artifactId>
         <version>${hdrhistogram.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.pcollections</groupId>
+        <artifactId>pcollections</artifactId>
+        <version>${pcollections.version}</version>
       </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson.core</groupId>
