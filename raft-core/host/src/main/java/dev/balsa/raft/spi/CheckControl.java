@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.spi;
 
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.NullMarked;
@@ -32,12 +33,17 @@ public interface CheckControl {
   Findings findings();
 
   /**
-   * An unchanging view of a state that has no canonical form, in the bytes of its derived codec;
+   * An unchanging view of a state that has no canonical form, which writes a hash of that state;
    * null if there is none. Equal states usually write equal bytes, so a difference is only a
    * warning. Call it only within {@link Observer#onCheck}.
    */
   default StateMachine.@Nullable Snapshot derivedState() {
     return null;
+  }
+
+  /** How {@link #derivedState} hashes; added to the view's format. 0 if there is no such state. */
+  default int derivedFormat() {
+    return 0;
   }
 
   /** Sets the observer, before the group runs. Without one, a check entry does nothing. */
@@ -75,6 +81,12 @@ public interface CheckControl {
    * @param state null if the machine offers no canonical form
    */
   record View(long format, long sessions, StateMachine.@Nullable Snapshot state) {}
+
+  /** Implemented by the stream of a check, for a view that writes only a hash of its state. */
+  interface Progress {
+    /** The view has hashed further bytes. May pause, and throws if the check is cancelled. */
+    void onHashed(int bytes) throws IOException;
+  }
 
   /** The host's side. Called as the state machine is, one call at a time. */
   interface Observer {

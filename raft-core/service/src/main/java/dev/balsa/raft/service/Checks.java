@@ -2,6 +2,7 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.StateHasher;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;
@@ -108,7 +109,21 @@ final class Checks implements CheckControl {
 
   @Override
   public @Nullable Snapshot derivedState() {
-    return machine instanceof TypedStateMachine<?, ?, ?> onHeap ? onHeap.derivedState() : null;
+    if (!(machine instanceof TypedStateMachine<?, ?, ?> onHeap && onHeap.hasDerivedState())) {
+      return null;
+    }
+    Encoding.Content state = onHeap.stateContent();
+    return out -> {
+      Progress progress = out instanceof Progress listener ? listener : bytes -> {};
+      out.write(Codec.LONG.encode(StateHasher.hash(state, progress)));
+    };
+  }
+
+  @Override
+  public int derivedFormat() {
+    return machine instanceof TypedStateMachine<?, ?, ?> onHeap && onHeap.hasDerivedState()
+        ? StateHasher.FORMAT
+        : 0;
   }
 
   private Snapshot reporting(Snapshot state) {

@@ -138,6 +138,12 @@ public interface Codec<T> {
    * one must use the natural order. A snapshot also keeps the order of each {@code Set} and {@code
    * Map} that defines one.
    *
+   * <p>The persistent collections of PCollections are stored as their JDK counterparts are: {@code
+   * TreePMap}, {@code TreePSet}, {@code OrderedPMap}, {@code OrderedPSet}, {@code HashPMap}, {@code
+   * MapPSet}, {@code TreePVector} and {@code ConsPStack}, and the interfaces {@code PSortedMap},
+   * {@code PSortedSet}, {@code PVector} and {@code PStack}. A {@code PMap} or {@code PSet} is
+   * decoded as a hashed one, so a snapshot fails if it holds another.
+   *
    * <p>{@link TypedStateMachine#restoreState} gets collections that it may keep and change. Other
    * decoded collections are unmodifiable, or new objects if their type has no such view.
    *

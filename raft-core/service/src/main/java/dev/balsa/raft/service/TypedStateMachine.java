@@ -3,11 +3,10 @@ package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.codec.Encoding;
+import dev.balsa.raft.service.codec.Streams;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -84,7 +83,7 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     Snapshot view = stateView();
     int version = control.appliedVersion;
     return stream -> {
-      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+      DataOutputStream out = Streams.buffered(stream);
       out.writeByte(VERSION);
       out.writeInt(pages.stream().mapToInt(Map::size).sum());
       for (Map<byte[], byte[]> page : pages) {
@@ -101,10 +100,19 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
   }
 
   private Snapshot stateView() {
+    Encoding.Content state = stateContent();
+    return stream -> {
+      DataOutputStream out = Streams.buffered(stream);
+      state.writeTo(out);
+      out.flush();
+    };
+  }
+
+  /** A view of the state alone, without the sessions. */
+  final Encoding.Content stateContent() {
     S state = state();
     int version = control.appliedVersion;
-    return stream -> {
-      DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
+    return out -> {
       // Members that run older code must be able to read these bytes, or to compare theirs.
       int previous = Encoding.swapVersion(version);
       try {
@@ -112,7 +120,6 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
       } finally {
         Encoding.swapVersion(previous);
       }
-      out.flush();
     };
   }
 
@@ -126,19 +133,20 @@ public abstract class TypedStateMachine<C, R, S> extends TypedMachine<C, R> {
     }
   }
 
-  /**
-   * A view of the state alone, in which the order of a {@code Map} or {@code Set} does not count.
-   * Null if the user has written the codec, whose bytes may depend on the replica's history.
-   */
-  final @Nullable Snapshot derivedState() {
-    return DerivedCodecs.isDerivedOrBuiltIn(states) ? stateView() : null;
+  /** False if the user has written the codec, whose bytes may depend on the replica's history. */
+  final boolean hasDerivedState() {
+    return DerivedCodecs.isDerivedOrBuiltIn(states);
+  }
+
+  private @Nullable Snapshot derivedState() {
+    return hasDerivedState() ? stateView() : null;
   }
 
   @Override
   public final void restore(InputStream stream) throws IOException {
     // A state check's view would keep the old state on the heap.
     checks.releaseView();
-    DataInputStream in = new DataInputStream(new BufferedInputStream(stream));
+    DataInputStream in = Streams.buffered(stream);
     SessionRows rows = readSessions(in);
     boolean isNew = !initial.hasChanged();
     initial.beforeChange(this::derivedState);

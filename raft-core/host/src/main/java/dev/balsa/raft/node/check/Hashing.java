@@ -5,6 +5,7 @@ import dev.balsa.raft.node.check.Answer.Stage;
 import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.sched.HostLogger;
 import dev.balsa.raft.node.sched.Task;
+import dev.balsa.raft.spi.CheckControl.Progress;
 import dev.balsa.raft.spi.CheckControl.View;
 import dev.balsa.raft.spi.StateMachine.Snapshot;
 import java.io.IOException;
@@ -134,7 +135,7 @@ final class Hashing extends Task {
     }
   }
 
-  private final class Sink extends OutputStream {
+  private final class Sink extends OutputStream implements Progress {
     private final MessageDigest digest;
     private long bytes;
     private long pauseAt = SLICE_BYTES;
@@ -147,16 +148,17 @@ final class Hashing extends Task {
     @Override
     public void write(int value) throws IOException {
       digest.update((byte) value);
-      onWritten(1);
+      onHashed(1);
     }
 
     @Override
     public void write(byte[] data, int offset, int length) throws IOException {
       digest.update(data, offset, length);
-      onWritten(length);
+      onHashed(length);
     }
 
-    private void onWritten(int length) throws IOException {
+    @Override
+    public void onHashed(int length) throws IOException {
       bytes += length;
       context.metrics.stateCheckBytes.add(length);
       if (bytes >= pauseAt) {

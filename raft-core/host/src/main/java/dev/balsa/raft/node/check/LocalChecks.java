@@ -133,7 +133,9 @@ final class LocalChecks implements CheckControl.Observer {
       start(new Hashing(context, view, answer -> onHashed(id, answer)));
       return;
     }
-    Answer sessionsOnly = new Answer(Stage.DONE, 0, view.format(), view.sessions(), "");
+    // Releases that hash a derived state differently must not be compared.
+    long format = view.format() + (hashesDerivedState ? control.derivedFormat() : 0);
+    Answer sessionsOnly = new Answer(Stage.DONE, 0, format, view.sessions(), "");
     Snapshot derived = derivedState(index);
     if (derived == null) {
       remember(id, sessionsOnly);
@@ -143,7 +145,7 @@ final class LocalChecks implements CheckControl.Observer {
     start(
         new Hashing(
             context,
-            new CheckControl.View(view.format(), view.sessions(), derived),
+            new CheckControl.View(format, view.sessions(), derived),
             end -> onHashed(id, derivedAnswer(end, sessionsOnly))));
   }
 

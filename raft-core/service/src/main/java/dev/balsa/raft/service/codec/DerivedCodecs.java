@@ -7,14 +7,11 @@ import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shape.Kind;
 import dev.balsa.raft.service.shape.Shape.Part;
-import dev.balsa.raft.service.snapshot.SnapshotMode;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.invoke.MethodType;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.InaccessibleObjectException;
-import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -23,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,21 +61,14 @@ public final class DerivedCodecs {
 
   /** {@link Shape#OPAQUE} unless the codec is derived from a record, sealed interface or enum. */
   public static Shape shapeOf(Codec<?> codec) {
-    return codec instanceof Root<?> root && root.derived.shape.kind() != Kind.SCALAR
-        ? root.derived.shape
+    return codec instanceof Root<?> root && root.derived.shape().kind() != Kind.SCALAR
+        ? root.derived.shape()
         : Shape.OPAQUE;
   }
 
   /** Whether Balsa has made this codec, so that equal values are known to give equal bytes. */
   public static boolean isDerivedOrBuiltIn(Codec<?> codec) {
     return codec instanceof Root || List.of(Codec.LONG, Codec.STRING, Codec.BYTES).contains(codec);
-  }
-
-  private record Derived(Codec<Object> codec, Shape shape, boolean isComparable) {
-    @SuppressWarnings("unchecked") // each codec is only given values of the type it was derived for
-    static Derived of(Class<?> type, Codec<?> codec, Shape shape) {
-      return new Derived((Codec<Object>) codec, shape, Comparable.class.isAssignableFrom(type));
-    }
   }
 
   private static final class Root<T> implements Codec<T> {
@@ -90,17 +81,17 @@ public final class DerivedCodecs {
       this.type = type;
       this.derived = derived;
       this.hasVersions = hasVersions;
-      this.newestComponent = derived.shape.newestComponent();
+      this.newestComponent = derived.shape().newestComponent();
     }
 
     @Override
     public void write(T value, DataOutputStream out) throws IOException {
-      derived.codec.write(value, out);
+      derived.codec().write(value, out);
     }
 
     @Override
     public T read(DataInputStream in) throws IOException {
-      return cast(type, derived.codec.read(in));
+      return cast(type, derived.codec().read(in));
     }
 
     @Override
@@ -144,25 +135,33 @@ public final class DerivedCodecs {
   private @Nullable Derived ofGeneric(ParameterizedType type, Map<Type, Derived> variables) {
     Class<?> raw = (Class<?>) type.getRawType();
     Type[] arguments = type.getActualTypeArguments();
-    String container = raw == Optional.class ? "Optional" : CollectionCodecs.nameOf(raw);
+    Class<?> stored = PersistentCodecs.storedAs(raw);
+    String container = raw == Optional.class ? "Optional" : CollectionCodecs.nameOf(stored);
     if (container != null) {
       List<Derived> of = Arrays.stream(arguments).map(each -> derive(each, variables)).toList();
-      if (CollectionCodecs.isSorted(raw) && !of.get(0).isComparable) {
+      if (CollectionCodecs.isSorted(stored)
+          && !Comparable.class.isAssignableFrom(of.get(0).type())) {
         throw unsupported(type, arguments[0].getTypeName() + " is not Comparable");
       }
-      List<Codec<Object>> codecs = of.stream().map(Derived::codec).toList();
-      Codec<?> codec =
-          raw == Optional.class
-              ? BuiltInCodecs.optional(codecs.get(0))
-              : CollectionCodecs.of(raw, codecs);
-      List<Part> parts = of.stream().map(each -> new Part("", 1, each.shape)).toList();
-      return Derived.of(raw, codec, new Shape(Kind.CONTAINER, container, parts));
+      return PersistentCodecs.adapt(raw, ofContainer(stored, container, of));
     }
     Map<Type, Derived> bound = new HashMap<>();
     for (int i = 0; raw.isRecord() && i < arguments.length; i++) {
       bound.put(raw.getTypeParameters()[i], derive(arguments[i], variables));
     }
     return ofClass(raw, bound);
+  }
+
+  private static Derived ofContainer(Class<?> type, String name, List<Derived> arguments) {
+    Derived first = arguments.get(0);
+    Codec<?> codec =
+        type == Optional.class
+            ? BuiltInCodecs.optional(first.codec())
+            : CollectionCodecs.of(type, arguments);
+    List<Part> parts = arguments.stream().map(each -> new Part("", 1, each.shape())).toList();
+    // Other collections may compare by identity, as ArrayDeque and IdentityHashMap do.
+    boolean isOneToOne = (type == Optional.class || type == List.class) && first.isOneToOne();
+    return Derived.of(type, codec, new Shape(Kind.CONTAINER, name, parts), isOneToOne);
   }
 
   private @Nullable Derived ofClass(Class<?> type, Map<Type, Derived> variables) {
@@ -176,7 +175,7 @@ public final class DerivedCodecs {
       String name = MethodType.methodType(type).wrap().returnType().getSimpleName();
       return codec == null
           ? null
-          : Derived.of(type, codec, new Shape(Kind.SCALAR, name, List.of()));
+          : Derived.of(type, codec, new Shape(Kind.SCALAR, name, List.of()), !type.isArray());
     }
     // The nesting depth of a recursive value is up to its sender, and could overflow the stack.
     if (!enclosing.add(type)) {
@@ -188,87 +187,18 @@ public final class DerivedCodecs {
   }
 
   private Derived ofRecord(Class<?> type, Map<Type, Derived> variables) {
-    RecordComponent[] components = type.getRecordComponents();
-    List<Codec<Object>> codecs = new ArrayList<>();
-    List<Part> parts = new ArrayList<>();
-    List<Method> accessors = new ArrayList<>();
-    Class<?>[] parameters = new Class<?>[components.length];
-    Constructor<?> constructor;
+    List<Derived> components =
+        Arrays.stream(type.getRecordComponents())
+            .map(each -> ofComponent(each, variables))
+            .toList();
     try {
-      for (int i = 0; i < components.length; i++) {
-        Derived component = ofComponent(components[i], variables);
-        String name = components[i].getName();
-        codecs.add(component.codec);
-        parts.add(new Part(name, RequiredVersions.ofField(type, name), component.shape));
-        accessors.add(components[i].getAccessor());
-        accessors.get(i).setAccessible(true);
-        parameters[i] = components[i].getType();
-      }
-      constructor = type.getDeclaredConstructor(parameters);
-      constructor.setAccessible(true);
-    } catch (NoSuchMethodException | InaccessibleObjectException e) {
+      RecordCodec codec = new RecordCodec(type, components);
+      Shape shape = new Shape(Kind.RECORD, type.getSimpleName(), codec.parts());
+      requireDefaults(type, shape.parts());
+      return Derived.of(type, codec, shape, codec.isOneToOne());
+    } catch (ReflectiveOperationException | InaccessibleObjectException e) {
       throw unsupported(type, "its module does not open its package to dev.balsa.raft");
     }
-    requireDefaults(type, parts);
-    int required = (int) parts.stream().filter(part -> part.since() == 1).count();
-    Codec<Object> codec =
-        Codec.of(
-            (value, out) -> {
-              int count = components.length;
-              // Defaults are left out at every version. A command thus has the same bytes before
-              // and after a raise, and in old and new code, which is how a retry is recognized.
-              while (count > required
-                  && (parts.get(count - 1).since() > Encoding.version()
-                      || Defaults.isDefault(component(accessors.get(count - 1), value)))) {
-                count--;
-              }
-              if (count < components.length && SnapshotMode.isWriting()) {
-                reportDropped(accessors.subList(count, components.length), value);
-              }
-              out.writeByte(count);
-              for (int i = 0; i < count; i++) {
-                codecs.get(i).write(component(accessors.get(i), value), out);
-              }
-            },
-            in -> {
-              int count = in.readUnsignedByte();
-              if (count < required || count > components.length) {
-                throw new IOException(
-                    "%s has %s components, but the stored value has %s"
-                        .formatted(type.getSimpleName(), components.length, count));
-              }
-              Object[] values = new Object[components.length];
-              for (int i = 0; i < values.length; i++) {
-                Codec<Object> part = codecs.get(i);
-                values[i] = i < count ? part.read(in) : defaultOf(parts.get(i).shape(), part);
-              }
-              try {
-                return constructor.newInstance(values);
-              } catch (ReflectiveOperationException e) {
-                throw failure(type, e);
-              }
-            });
-    return Derived.of(type, codec, new Shape(Kind.RECORD, type.getSimpleName(), parts));
-  }
-
-  /** Reports the components that have a value although the snapshot leaves them out. */
-  private static void reportDropped(List<Method> omitted, Object owner) throws IOException {
-    for (Method accessor : omitted) {
-      Object value = nullableComponent(accessor, owner);
-      if (value != null && !Defaults.isDefault(value)) {
-        SnapshotMode.onDropped(owner.getClass().getSimpleName() + "." + accessor.getName());
-      }
-    }
-  }
-
-  /** The value of a component that the stored record lacks. */
-  private static Object defaultOf(Shape shape, Codec<Object> codec) throws IOException {
-    Object shared = Defaults.of(shape);
-    if (shared != null && !(shape.kind() == Kind.CONTAINER && SnapshotMode.isRestoring())) {
-      return shared;
-    }
-    // The machine may change this collection, so each record needs its own. Zeros decode as empty.
-    return codec.read(new DataInputStream(new Encoding.Input(new byte[Integer.BYTES])));
   }
 
   private static void requireDefaults(Class<?> type, List<Part> parts) {
@@ -303,43 +233,16 @@ public final class DerivedCodecs {
     }
   }
 
-  private static @Nullable Object nullableComponent(Method accessor, Object owner)
-      throws IOException {
-    try {
-      return accessor.invoke(owner);
-    } catch (ReflectiveOperationException e) {
-      throw failure(owner.getClass(), e);
-    }
-  }
-
-  private static Object component(Method accessor, Object owner) throws IOException {
-    Object value = nullableComponent(accessor, owner);
-    if (value == null) {
-      throw new IOException(
-          "%s.%s is null; use Optional for a value that may be absent"
-              .formatted(owner.getClass().getSimpleName(), accessor.getName()));
-    }
-    return value;
-  }
-
-  private static IOException failure(Class<?> type, ReflectiveOperationException e) {
-    Throwable cause = e.getCause() == null ? e : e.getCause();
-    if (cause instanceof Error error) {
-      throw error; // such as OutOfMemoryError, which says nothing about the value
-    }
-    return new IOException(type.getSimpleName() + " threw " + cause, cause);
-  }
-
   private Derived ofSealed(Class<?> type) {
     Map<String, Class<?>> subtypes = new TreeMap<>();
-    Map<String, Codec<Object>> codecs = new TreeMap<>();
+    Map<String, Derived> byName = new LinkedHashMap<>();
     collectSubtypes(type, subtypes);
     List<Part> parts = new ArrayList<>();
     subtypes.forEach(
         (name, subtype) -> {
           Derived derived = derive(subtype, Map.of());
-          codecs.put(name, derived.codec);
-          parts.add(new Part(name, RequiredVersions.ofType(subtype), derived.shape));
+          byName.put(name, derived);
+          parts.add(new Part(name, RequiredVersions.ofType(subtype), derived.shape()));
         });
     Codec<Object> codec =
         Codec.of(
@@ -349,10 +252,11 @@ public final class DerivedCodecs {
                       ? constant.getDeclaringClass()
                       : value.getClass();
               out.writeUTF(subtype.getSimpleName());
-              named(type, codecs, subtype.getSimpleName()).write(value, out);
+              named(type, byName, subtype.getSimpleName()).codec().write(value, out);
             },
-            in -> named(type, codecs, in.readUTF()).read(in));
-    return Derived.of(type, codec, new Shape(Kind.SEALED, type.getSimpleName(), parts));
+            in -> named(type, byName, in.readUTF()).codec().read(in));
+    boolean isOneToOne = byName.values().stream().allMatch(Derived::isOneToOne);
+    return Derived.of(type, codec, new Shape(Kind.SEALED, type.getSimpleName(), parts), isOneToOne);
   }
 
   private static void collectSubtypes(Class<?> type, Map<String, Class<?>> subtypes) {
@@ -380,7 +284,7 @@ public final class DerivedCodecs {
         constants.keySet().stream()
             .map(name -> new Part(name, RequiredVersions.ofField(type, name), Shape.OPAQUE))
             .toList();
-    return Derived.of(type, codec, new Shape(Kind.ENUM, type.getSimpleName(), parts));
+    return Derived.of(type, codec, new Shape(Kind.ENUM, type.getSimpleName(), parts), true);
   }
 
   private static <V> V named(Class<?> type, Map<String, V> known, String name) throws IOException {

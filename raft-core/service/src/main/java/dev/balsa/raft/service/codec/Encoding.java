@@ -9,8 +9,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Objects;
@@ -47,7 +45,7 @@ public final class Encoding {
   public static byte[] bytes(Content content) {
     Output bytes = new Output();
     try {
-      content.writeTo(new DataOutputStream(bytes));
+      content.writeTo(new Streams.UnlockedOutput(bytes));
     } catch (IOException e) {
       throw new IllegalArgumentException("the value cannot be encoded: " + e.getMessage(), e);
     }
@@ -78,20 +76,34 @@ public final class Encoding {
   }
 
   public static void writeString(String value, DataOutputStream out) throws IOException {
-    ByteBuffer utf8;
-    try {
-      // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
-      utf8 = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(value));
-    } catch (CharacterCodingException e) {
-      throw new IOException("a string has an unpaired surrogate", e);
+    // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
+    if (hasUnpairedSurrogate(value)) {
+      throw new IOException("a string has an unpaired surrogate");
     }
-    byte[] bytes = new byte[utf8.remaining()];
-    utf8.get(bytes);
-    writeBytes(bytes, out);
+    writeBytes(value.getBytes(StandardCharsets.UTF_8), out);
+  }
+
+  private static boolean hasUnpairedSurrogate(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char unit = text.charAt(i);
+      if (Character.isSurrogate(unit)) {
+        int codePoint =
+            Character.isHighSurrogate(unit) ? text.codePointAt(i) : text.codePointBefore(i + 1);
+        if (codePoint == unit) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   public static String readString(DataInputStream in) throws IOException {
-    return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(readBytes(in))).toString();
+    byte[] utf8 = readBytes(in);
+    String text = new String(utf8, StandardCharsets.UTF_8);
+    // The constructor is fast, but replaces malformed input with U+FFFD. A decoder refuses it.
+    return text.indexOf(0xFFFD) < 0
+        ? text
+        : StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
   }
 
   public static void requireEnd(InputStream in) throws IOException {
@@ -160,6 +172,17 @@ public final class Encoding {
       if (length > bytes.length - count) {
         bytes = Arrays.copyOf(bytes, Math.max(Math.addExact(count, length), 2 * bytes.length));
       }
+    }
+
+    int size() {
+      return count;
+    }
+
+    /** Returns a copy of the bytes, and starts again. */
+    byte[] drain() {
+      byte[] copy = Arrays.copyOf(bytes, count);
+      count = 0;
+      return copy;
     }
 
     /** Needs no copy if a long write came last. */

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.service.codec;
+
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Data streams without locks. The JDK's take one for each value, which costs more than encoding it.
+ *
+ * <p><b>Threads.</b> Each stream is for one thread.
+ */
+@NullMarked
+@SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
+public final class Streams {
+  private Streams() {}
+
+  /** The caller must flush the result. */
+  public static DataOutputStream buffered(OutputStream out) {
+    return new UnlockedOutput(new OutputBuffer(out));
+  }
+
+  public static DataInputStream buffered(InputStream in) {
+    return new DataInputStream(new InputBuffer(in));
+  }
+
+  static class UnlockedOutput extends DataOutputStream {
+    UnlockedOutput(OutputStream out) {
+      super(out);
+    }
+
+    @Override
+    public void write(byte[] from, int offset, int length) throws IOException {
+      out.write(from, offset, length);
+      written = (int) Math.min((long) written + length, Integer.MAX_VALUE);
+    }
+  }
+
+  private static final class OutputBuffer extends BufferedOutputStream {
+    OutputBuffer(OutputStream out) {
+      super(out);
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      if (count < buf.length) {
+        buf[count++] = (byte) value;
+      } else {
+        super.write(value);
+      }
+    }
+
+    @Override
+    public void write(byte[] from, int offset, int length) throws IOException {
+      if (length <= buf.length - count) {
+        System.arraycopy(from, offset, buf, count, length);
+        count += length;
+      } else {
+        super.write(from, offset, length);
+      }
+    }
+  }
+
+  private static final class InputBuffer extends BufferedInputStream {
+    InputBuffer(InputStream in) {
+      super(in);
+    }
+
+    @Override
+    public int read() throws IOException {
+      byte[] bytes = buf; // null once the stream is closed
+      return bytes != null && pos < count ? bytes[pos++] & 0xff : super.read();
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) throws IOException {
+      byte[] bytes = buf;
+      if (bytes == null || length > count - pos) {
+        return super.read(into, offset, length);
+      }
+      System.arraycopy(bytes, pos, into, offset, length);
+      pos += length;
+      return length;
+    }
+  }
+}
