@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package consumer;
 
+import dev.balsa.raft.node.Indexed;
 import dev.balsa.raft.service.OrderedSession;
-import dev.balsa.remote.Indexed;
 import dev.balsa.remote.RemoteClient;
 import java.time.Duration;
 import java.util.HashMap;

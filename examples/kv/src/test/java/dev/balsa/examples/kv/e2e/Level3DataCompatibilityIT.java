@@ -84,7 +84,7 @@ class Level3DataCompatibilityIT {
     level3.haltAndSkip(first);
     service.write(first);
     level3.reject(first);
-    List<String> hashes = Level3Service.checkStates(first);
+    List<String> hashes = level3.checkStates(first);
     List<String> states = ShardService.states(first);
     Path backup = home.resolve("backup-" + round.number() + ".tar");
     String contents = first.call("backup " + backup);
@@ -158,6 +158,6 @@ class Level3DataCompatibilityIT {
   private void verifyShards(ServiceMember host, List<String> states, List<String> hashes) {
     level3.verify(host);
     assertThat(ShardService.states(host)).as("%s", host).isEqualTo(states);
-    assertThat(Level3Service.checkStates(host)).as("%s", host).isEqualTo(hashes);
+    assertThat(level3.checkStates(host)).as("%s", host).isEqualTo(hashes);
   }
 }

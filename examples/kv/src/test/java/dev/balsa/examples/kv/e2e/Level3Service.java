@@ -17,6 +17,8 @@ import java.util.Map;
  * .ci/compatibility.d/level3}. Each step asserts that it has had its effect.
  */
 final class Level3Service {
+  private static final long HEAP = 4;
+
   private static final List<Long> SQL_SHARDS = List.of(1L, 2L);
 
   private final ShardService service;
@@ -99,12 +101,35 @@ final class Level3Service {
             assertThat(host.call(request)).as("%s: %s", host, request).isEqualTo(answer));
   }
 
-  /** Checks that the replicas of each shard are equal, and returns the hashes of their states. */
-  static List<String> checkStates(ServiceMember host) {
-    List<String> results = SHARDS.stream().map(shard -> check(host, shard)).toList();
-    // The machine on the heap is compared by its sessions alone, so it has no hash.
-    assertThat(String.join(",", results)).matches("(EQUAL \\p{XDigit}+,){3}EQUAL ");
+  /**
+   * Checks that the replicas of each shard are equal, and returns the hashes of the databases.
+   * Those are the same on every build.
+   */
+  List<String> checkStates(ServiceMember host) {
+    List<String> results =
+        SHARDS.stream().filter(shard -> shard != HEAP).map(shard -> check(host, shard)).toList();
+    assertThat(results).allMatch(result -> result.matches("EQUAL \\p{XDigit}+"));
+    checkHeap(host);
     return results;
+  }
+
+  private void checkHeap(ServiceMember host) {
+    long hashFormats =
+        service.hosts.stream()
+            .filter(ServiceMember::isUp)
+            .map(each -> each.build() == Build.RELEASE_792C0118)
+            .distinct()
+            .count();
+    if (Integer.parseInt(host.call("level " + HEAP)) < 5) {
+      // The machine is compared by its sessions alone, so it has no hash.
+      assertThat(check(host, HEAP)).isEqualTo("EQUAL ");
+    } else if (hashFormats > 1) {
+      // 792c0118 hashes a derived state in another format, which must not count as a difference.
+      assertThat(host.call("check " + HEAP)).startsWith("INCOMPLETE");
+      assertThat(host.call("undecided " + HEAP)).isEqualTo("[]");
+    } else {
+      assertThat(check(host, HEAP)).matches("EQUAL \\p{XDigit}+");
+    }
   }
 
   /** Repeats a state check until it has compared all replicas. */

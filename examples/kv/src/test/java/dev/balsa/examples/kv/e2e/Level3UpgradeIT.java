@@ -75,7 +75,7 @@ class Level3UpgradeIT {
     ShardService.assertInstalledEveryShard(first);
     service.moveLeadersTo(first);
     level3.reject(first);
-    Level3Service.checkStates(first);
+    level3.checkStates(first);
     // A halted shard fails the client's calls.
     service.stopLoad();
     level3.haltAndSkip(first);
@@ -98,7 +98,7 @@ class Level3UpgradeIT {
     start(third, build);
     assertThat(third.call("state " + RECOVERED)).startsWith("local=" + recoveries + " ");
     assertThat(service.addRemotely(1, "decline")).contains("DECLINED: declined: at index");
-    Level3Service.checkStates(third);
+    level3.checkStates(third);
   }
 
   private void start(ServiceMember host, Build build) throws Exception {

@@ -168,7 +168,7 @@ class Level4DataCompatibilityIT {
     for (long group : GROUPS) {
       assertThat(host.call("level " + group)).as("%s, group %s", host, group).isEqualTo("" + level);
     }
-    SHARDS.forEach(shard -> assertThat(Level3Service.check(host, shard)).startsWith("EQUAL"));
+    new Level3Service(service).checkStates(host);
   }
 
   private void deploy(Build build, int version) throws IOException {

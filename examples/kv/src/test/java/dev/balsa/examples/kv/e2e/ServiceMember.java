@@ -55,6 +55,10 @@ final class ServiceMember {
   }
 
   /** Whether it has started, and was not stopped or killed since. */
+  Build build() {
+    return build;
+  }
+
   boolean isUp() {
     return isUp;
   }
