@@ -72,6 +72,11 @@
       <version>${rocksdb.version}</version>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

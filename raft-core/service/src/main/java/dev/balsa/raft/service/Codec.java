@@ -140,9 +140,9 @@ public interface Codec<T> {
    *
    * <p>The persistent collections of PCollections are stored as their JDK counterparts are: {@code
    * TreePMap}, {@code TreePSet}, {@code OrderedPMap}, {@code OrderedPSet}, {@code HashPMap}, {@code
-   * MapPSet}, {@code TreePVector} and {@code ConsPStack}, and the interfaces {@code PSortedMap},
-   * {@code PSortedSet}, {@code PVector} and {@code PStack}. A {@code PMap} or {@code PSet} is
-   * decoded as a hashed one, so a snapshot fails if it holds another.
+   * MapPSet} and {@code TreePVector}, and the interfaces {@code PSortedMap}, {@code PSortedSet} and
+   * {@code PVector}. A {@code PMap} or {@code PSet} is decoded as a hashed one, so a snapshot fails
+   * if it holds another.
    *
    * <p>{@link TypedStateMachine#restoreState} gets collections that it may keep and change. Other
    * decoded collections are unmodifiable, or new objects if their type has no such view.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
+import static dev.balsa.raft.service.StateHolder.restored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.balsa.raft.service.snapshot.SnapshotMode;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.AbstractMap;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,6 +19,8 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -60,43 +63,6 @@ class CollectionCodecsTest {
           List.copyOf(treeSet),
           List.copyOf(deque));
     }
-  }
-
-  /** Gives a snapshot any state, and keeps what it is restored to. */
-  private static final class Holder<S> extends TypedStateMachine<Long, Long, S> {
-    S state;
-
-    Holder(Codec<S> codec, S state) {
-      super(Codec.LONG, Codec.LONG, codec);
-      this.state = state;
-    }
-
-    @Override
-    protected Long apply(Long command, long index) {
-      return command;
-    }
-
-    @Override
-    protected S state() {
-      return state;
-    }
-
-    @Override
-    protected void restoreState(S restored) {
-      state = restored;
-    }
-
-    byte[] bytes() throws IOException {
-      ByteArrayOutputStream out = new ByteArrayOutputStream();
-      snapshot().writeTo(out);
-      return out.toByteArray();
-    }
-  }
-
-  private static <S> S restored(Codec<S> codec, S state) throws IOException {
-    Holder<S> holder = new Holder<>(codec, state);
-    holder.restore(new ByteArrayInputStream(holder.bytes()));
-    return holder.state;
   }
 
   private static <M extends Map<String, Integer>> M filled(M map) {
@@ -194,8 +160,8 @@ class CollectionCodecsTest {
     assertThat(codec.encode(linked)).isEqualTo(codec.encode(hashed));
 
     ByteArrayOutputStream sorted = new ByteArrayOutputStream();
-    SnapshotMode.writeSorted(new Holder<>(codec, linked).snapshot(), sorted);
-    assertThat(sorted.toByteArray()).isEqualTo(new Holder<>(codec, hashed).bytes());
+    SnapshotMode.writeSorted(new StateHolder<>(codec, linked).snapshot(), sorted);
+    assertThat(sorted.toByteArray()).isEqualTo(new StateHolder<>(codec, hashed).bytes());
   }
 
   record Nested(
@@ -253,7 +219,7 @@ class CollectionCodecsTest {
   void aSnapshotReportsOnlyValuesThatItLeavesOut() throws IOException {
     Codec<Bank> codec = Codec.of(Bank.class);
     Account unset = new Account(1, null, Map.of(), new ArrayDeque<>());
-    Holder<Bank> holder = new Holder<>(codec, new Bank(List.of(account(), unset)));
+    StateHolder<Bank> holder = new StateHolder<>(codec, new Bank(List.of(account(), unset)));
     assertThat(SnapshotMode.write(holder.snapshot(), new ByteArrayOutputStream())).isEmpty();
 
     holder.state = new Bank(List.of(account(), account("early")));
@@ -273,10 +239,55 @@ class CollectionCodecsTest {
             new Keyed(map, Set.of()),
             new Keyed(new LinkedHashMap<>(map), Set.of()),
             new Keyed(Map.of(), map.keySet()))) {
-      assertThatThrownBy(new Holder<>(Codec.of(Keyed.class), state)::bytes)
+      assertThatThrownBy(new StateHolder<>(Codec.of(Keyed.class), state)::bytes)
           .isInstanceOf(IOException.class)
           .hasMessageContaining("two keys of the type Key");
     }
+  }
+
+  record Token(String name) {
+    @Override
+    public boolean equals(Object other) {
+      return this == other;
+    }
+
+    @Override
+    public int hashCode() {
+      return name.hashCode();
+    }
+  }
+
+  record ByIdentity(Set<Token> tokens, Set<List<byte[]>> arrays, Set<Duration> durations) {}
+
+  @Test
+  void equalKeysThatAreComparedByIdentityFailTheSnapshot() {
+    Set<Token> tokens = new LinkedHashSet<>(List.of(new Token("a"), new Token("a")));
+    Set<List<byte[]>> arrays =
+        new LinkedHashSet<>(List.of(List.of(new byte[1]), List.of(new byte[1])));
+    Set<Duration> durations = Collections.newSetFromMap(new IdentityHashMap<>());
+    durations.addAll(List.of(Duration.ofDays(1), Duration.ofDays(1)));
+    for (ByIdentity state :
+        List.of(
+            new ByIdentity(tokens, Set.of(), Set.of()),
+            new ByIdentity(Set.of(), arrays, Set.of()),
+            new ByIdentity(Set.of(), Set.of(), durations))) {
+      assertThatThrownBy(() -> restored(Codec.of(ByIdentity.class), state))
+          .hasMessageContaining("have the same encoding");
+    }
+  }
+
+  @Test
+  void aSetThatChangesWhileItIsWrittenFailsTheSnapshot() {
+    Set<String> growing =
+        new CopyOnWriteArraySet<>(FRUIT) {
+          @Override
+          public Iterator<String> iterator() {
+            add("lime");
+            return super.iterator();
+          }
+        };
+    assertThatThrownBy(() -> restored(Codec.of(Plain.class), new Plain(Map.of(), growing)))
+        .hasMessageContaining("state() must return a copy");
   }
 
   @Test
@@ -289,7 +300,8 @@ class CollectionCodecsTest {
             return super.entrySet();
           }
         };
-    assertThatThrownBy(new Holder<>(Codec.of(Plain.class), new Plain(growing, Set.of()))::bytes)
+    assertThatThrownBy(
+            new StateHolder<>(Codec.of(Plain.class), new Plain(growing, Set.of()))::bytes)
         .hasMessageContaining("state() must return a copy");
   }
 

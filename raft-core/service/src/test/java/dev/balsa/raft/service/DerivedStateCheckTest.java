@@ -13,6 +13,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
+import org.pcollections.HashTreePMap;
+import org.pcollections.OrderedPMap;
+import org.pcollections.TreePMap;
 
 /** The state check of a machine on the heap that does not implement {@link Checked}. */
 class DerivedStateCheckTest {
@@ -147,6 +150,46 @@ class DerivedStateCheckTest {
     assertThat(check.verdict()).isEqualTo(Verdict.EQUAL);
     assertThat(check.replicas()).allMatch(each -> each.bytes() > 0 && each.detail().isEmpty());
     assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void persistentMapsAreComparedByTheirEntries() {
+    class Persistent extends Machine {
+      Persistent() {
+        super(DERIVED);
+        values = TreePMap.<String, Long>empty();
+      }
+
+      @Override
+      protected State state() {
+        return new State(total(), values, added);
+      }
+    }
+    start(5, id -> new Persistent());
+    machine(1).values = TreePMap.singleton("a", 1L).plus("b", 2L);
+    machine(2).values = OrderedPMap.singleton("b", 2L).plus("a", 1L);
+    machine(3).values = HashTreePMap.from(machine(1).values);
+    StateCheck check = check();
+    assertThat(check.verdict()).isEqualTo(Verdict.EQUAL);
+    assertThat(check.replicas())
+        .allMatch(each -> each.bytes() >= DERIVED.encode(machine(1).state()).length);
+
+    machine(3).values = TreePMap.singleton("a", 2L).plus("b", 1L);
+    assertThat(check().members(Outcome.NOT_COMPARED)).containsExactly(3L);
+  }
+
+  @Test
+  void aMemberWithThePreviousFormatIsNotComparedAndRaisesNoWarning() {
+    // With its own codec, a member answers in the format that the previous release has for all.
+    start(5, id -> new Machine(id == 3 ? Codec.of(DERIVED::write, DERIVED::read) : DERIVED));
+    assertThat(check().members(Outcome.NOT_COMPARED)).containsExactly(3L);
+    assertThat(warnings()).isZero();
+  }
+
+  @Test
+  void belowLevelFiveTheFormatStaysThePreviousOne() {
+    start(4, id -> new Machine(id == 3 ? Codec.of(DERIVED::write, DERIVED::read) : DERIVED));
+    assertThat(check().verdict()).isEqualTo(Verdict.EQUAL);
   }
 
   @Test

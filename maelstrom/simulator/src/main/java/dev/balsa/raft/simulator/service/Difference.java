@@ -94,14 +94,14 @@ final class Difference {
 
   private void compareParts(String path, Object expected, Object actual) {
     if (expected instanceof Map<?, ?> one && actual instanceof Map<?, ?> other) {
-      compareKeys(path, one.keySet(), other.keySet());
+      compareKeys(path, one.keySet(), other.keySet(), hasOrder(one, one.keySet()));
       if (one.keySet().equals(other.keySet())) {
         // Copied, because get changes a map that is in access order.
         Map<?, ?> copy = new LinkedHashMap<>(other);
         one.forEach((key, part) -> compare(path + "[" + show(key) + "]", part, copy.get(key)));
       }
     } else if (expected instanceof Set<?> one && actual instanceof Set<?> other) {
-      compareKeys(path, one, other);
+      compareKeys(path, one, other, hasOrder(one, one));
     } else if (expected instanceof Collection<?> one && actual instanceof Collection<?> other) {
       compareLists(
           path, new ArrayList<>(one), new ArrayList<>(other), one instanceof PriorityQueue);
@@ -132,11 +132,16 @@ final class Difference {
     }
   }
 
-  private void compareKeys(String path, Set<?> expected, Set<?> actual) {
+  private static boolean hasOrder(Object collection, Set<?> keys) {
+    // OrderedPMap and OrderedPSet do not report their order.
+    return keys.spliterator().hasCharacteristics(Spliterator.ORDERED)
+        || collection.getClass().getName().startsWith("org.pcollections.Ordered");
+  }
+
+  private void compareKeys(String path, Set<?> expected, Set<?> actual, boolean hasOrder) {
     if (!expected.equals(actual)) {
       onValue(path, expected, actual);
-    } else if (expected.spliterator().hasCharacteristics(Spliterator.ORDERED)
-        && !new ArrayList<>(expected).equals(new ArrayList<>(actual))) {
+    } else if (hasOrder && !new ArrayList<>(expected).equals(new ArrayList<>(actual))) {
       onOrder(path, expected, actual);
     }
   }

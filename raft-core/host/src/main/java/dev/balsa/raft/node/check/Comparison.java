@@ -77,7 +77,8 @@ final class Comparison {
       return hashed(id, majority == null ? Outcome.UNDECIDED : Outcome.ODD, own, what);
     }
     if (comparable.size() == 1 && members.members().size() > 1) {
-      String why = "no other replica with its schema and supported version has a result";
+      String why =
+          "no other replica with its schema and supported version has a result in its hash format";
       return hashed(id, Outcome.NOT_COMPARED, own, why);
     }
     String note = "sessions only, because the state machine does not implement Checked";

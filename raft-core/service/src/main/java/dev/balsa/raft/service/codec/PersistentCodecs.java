@@ -46,8 +46,7 @@ final class PersistentCodecs {
       case "PSet", "MapPSet" -> new Conversion(Set.class, "HashTreePSet", "from", Collection.class);
       case "PVector", "TreePVector" ->
           new Conversion(List.class, "TreePVector", "from", Collection.class);
-      case "PStack", "ConsPStack" ->
-          new Conversion(List.class, "ConsPStack", "from", Collection.class);
+      // No PStack: ConsPStack.from is recursive, so a long one could be written but not restored.
       default -> null;
     };
   }
