@@ -17,7 +17,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | check | watch | cluster | cold-start | memory | links | failover | restart",
+        "core | wal | library | groups | state | check | heap | watch | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
@@ -25,6 +25,7 @@ import picocli.CommandLine.Spec;
       CoreCommand.class,
       FailoverCommand.class,
       GroupsCommand.class,
+      HeapCommand.class,
       LibraryCommand.class,
       LinksCommand.class,
       MemoryCommand.class,
@@ -70,7 +71,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: core, wal, library, groups, state, check, watch, cluster, cold-start,"
+        "say what to measure: core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
             + " memory, links, failover or restart");
   }
 

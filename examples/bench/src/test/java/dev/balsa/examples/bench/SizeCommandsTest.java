@@ -97,8 +97,21 @@ class SizeCommandsTest {
   }
 
   @Test
+  @Tag("e2e")
+  @Tag("extended")
+  void heapMeasuresTheCodecsAndTheStalls() {
+    int status = run("heap", "--dir=" + directory, "--entries=5000", "--runs=1");
+    assertThat(status).as(err.toString()).isZero();
+    assertThat(after("CPU to hash the state, ms")).isPositive();
+    assertThat(after("CPU of a hand-written reading loop, ms")).isPositive();
+    assertThat(after("slowest command during a check, ms")).isPositive();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
   void refusesWhatItCannotMeasure() {
     assertThat(run("check", "--databases=h2")).isEqualTo(2);
+    assertThat(run("heap", "--entries=0")).isEqualTo(2);
     assertThat(run("groups", "--groups=10,1")).isEqualTo(2);
     assertThat(run("state", "--megabytes=5,5")).isEqualTo(2);
     assertThat(err.toString())

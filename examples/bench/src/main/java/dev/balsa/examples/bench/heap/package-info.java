@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Measures a large state on the heap. */
+package dev.balsa.examples.bench.heap;
