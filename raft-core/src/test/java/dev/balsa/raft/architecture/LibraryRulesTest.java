@@ -4,6 +4,7 @@ package dev.balsa.raft.architecture;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
@@ -30,6 +31,17 @@ class LibraryRulesTest {
   @ArchTest static final ArchRule spi = mayUseOnly(".spi..", "", ".message..", ".model..");
 
   @ArchTest static final ArchRule backup = mayUseOnly(".backup..", ".spi..", ".lease..");
+
+  @ArchTest
+  static final ArchRule theServiceLayerHasNoPackageCycle =
+      slices()
+          .matching(ROOT + ".(**)")
+          .that(
+              DescribedPredicate.describe(
+                  "are in the service layer",
+                  slice -> slice.getNamePart(1).matches("(service|shard|diagnosis).*")))
+          .should()
+          .beFreeOfCycles();
 
   @ArchTest
   static final ArchRule theHostUsesOnlyThePublicAlgorithmAndQuorum =

@@ -7,7 +7,6 @@ import dev.balsa.raft.model.Status;
 import dev.balsa.raft.node.NanoClock;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
-import dev.balsa.raft.service.codec.Encoding;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

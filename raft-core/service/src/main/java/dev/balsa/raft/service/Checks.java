@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.codec.Encoding;
-import dev.balsa.raft.service.codec.StateHasher;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.CheckControl;
 import dev.balsa.raft.spi.CorruptDataException;

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.codec.DerivedCodecs;
-import dev.balsa.raft.service.codec.Encoding;
-import dev.balsa.raft.service.codec.RequiredVersions;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import java.io.DataInputStream;

@@ -2,7 +2,6 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.model.Status;
-import dev.balsa.raft.service.codec.Encoding;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.CheckControl.Findings;
 import dev.balsa.raft.spi.SkipId;

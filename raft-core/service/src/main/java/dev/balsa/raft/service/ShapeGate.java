@@ -5,7 +5,6 @@ import dev.balsa.raft.model.Refusal;
 import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.codec.RequiredVersions;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import java.util.Iterator;

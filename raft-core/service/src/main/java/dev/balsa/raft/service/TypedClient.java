@@ -8,7 +8,6 @@ import dev.balsa.raft.node.RaftNode;
 import dev.balsa.raft.node.RefusedException;
 import dev.balsa.raft.service.Call.Route;
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.shape.Shape;
 import java.io.IOException;
 import java.time.Duration;

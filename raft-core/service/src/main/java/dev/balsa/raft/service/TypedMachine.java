@@ -2,7 +2,6 @@
 package dev.balsa.raft.service;
 
 import dev.balsa.raft.service.RejectedException.Reason;
-import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.EntrySkipper;

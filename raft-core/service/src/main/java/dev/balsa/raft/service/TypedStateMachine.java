@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.codec.DerivedCodecs;
-import dev.balsa.raft.service.codec.Encoding;
-import dev.balsa.raft.service.codec.Streams;
 import dev.balsa.raft.service.snapshot.InitialState;
 import dev.balsa.raft.service.snapshot.SnapshotMode;
 import dev.balsa.raft.spi.StateMachine;

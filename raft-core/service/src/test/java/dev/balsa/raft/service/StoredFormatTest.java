@@ -4,7 +4,6 @@ package dev.balsa.raft.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.balsa.raft.service.codec.DerivedCodecs;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shapes;
 import dev.balsa.raft.spi.SkipId;

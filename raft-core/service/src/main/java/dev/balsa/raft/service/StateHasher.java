@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.spi.CheckControl.Progress;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,9 +17,9 @@ import org.jspecify.annotations.NullMarked;
  * <p><b>Threads.</b> One.
  */
 @NullMarked
-public final class StateHasher extends Streams.UnlockedOutput {
+final class StateHasher extends Streams.UnlockedOutput {
   /** Raise it when any hash changes, or a rolling upgrade would report differences. */
-  public static final int FORMAT = 1;
+  static final int FORMAT = 1;
 
   private final Digest digest;
 
@@ -29,7 +28,7 @@ public final class StateHasher extends Streams.UnlockedOutput {
     this.digest = digest;
   }
 
-  public static long hash(Encoding.Content state, Progress progress) throws IOException {
+  static long hash(Encoding.Content state, Progress progress) throws IOException {
     Digest digest = new Digest(progress);
     state.writeTo(new StateHasher(digest));
     long hash = digest.finish();

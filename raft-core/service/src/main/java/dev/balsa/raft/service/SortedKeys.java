@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.Codec;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayDeque;

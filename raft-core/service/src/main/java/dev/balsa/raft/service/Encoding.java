@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** The primitives that codecs, log entries and session rows share. */
 @NullMarked
-public final class Encoding {
+final class Encoding {
   /**
    * Per thread, so that it reaches a derived codec through any codec that a user wraps around it.
    */
@@ -31,18 +31,18 @@ public final class Encoding {
   }
 
   /** Returns the previous version, which the caller must restore. */
-  public static int swapVersion(int version) {
+  static int swapVersion(int version) {
     int[] current = VERSION.get();
     int previous = current[0];
     current[0] = version;
     return previous;
   }
 
-  public interface Content {
+  interface Content {
     void writeTo(DataOutputStream out) throws IOException;
   }
 
-  public static byte[] bytes(Content content) {
+  static byte[] bytes(Content content) {
     Output bytes = new Output();
     try {
       content.writeTo(new Streams.UnlockedOutput(bytes));
@@ -52,12 +52,12 @@ public final class Encoding {
     return bytes.finish();
   }
 
-  public static void writeBytes(byte[] value, DataOutputStream out) throws IOException {
+  static void writeBytes(byte[] value, DataOutputStream out) throws IOException {
     out.writeInt(value.length);
     out.write(value);
   }
 
-  public static byte[] readBytes(DataInputStream in) throws IOException {
+  static byte[] readBytes(DataInputStream in) throws IOException {
     int length = readCount(in);
     // Allocates as data arrives, so a corrupt length cannot exhaust the heap.
     byte[] value = in.readNBytes(length);
@@ -67,7 +67,7 @@ public final class Encoding {
     return value;
   }
 
-  public static int readCount(DataInputStream in) throws IOException {
+  static int readCount(DataInputStream in) throws IOException {
     int count = in.readInt();
     if (count < 0) {
       throw new IOException("negative length " + count);
@@ -75,7 +75,7 @@ public final class Encoding {
     return count;
   }
 
-  public static void writeString(String value, DataOutputStream out) throws IOException {
+  static void writeString(String value, DataOutputStream out) throws IOException {
     // getBytes would turn every unpaired surrogate into '?', and so merge distinct keys.
     if (hasUnpairedSurrogate(value)) {
       throw new IOException("a string has an unpaired surrogate");
@@ -97,7 +97,7 @@ public final class Encoding {
     return false;
   }
 
-  public static String readString(DataInputStream in) throws IOException {
+  static String readString(DataInputStream in) throws IOException {
     byte[] utf8 = readBytes(in);
     String text = new String(utf8, StandardCharsets.UTF_8);
     // The constructor is fast, but replaces malformed input with U+FFFD. A decoder refuses it.
@@ -106,13 +106,13 @@ public final class Encoding {
         : StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
   }
 
-  public static void requireEnd(InputStream in) throws IOException {
+  static void requireEnd(InputStream in) throws IOException {
     if (in.read() >= 0) {
       throw new IOException("bytes are left over after the value");
     }
   }
 
-  public static void requireVersion(String what, int version, int supported) throws IOException {
+  static void requireVersion(String what, int version, int supported) throws IOException {
     if (version != supported) {
       throw new IOException(
           "%s has format version %s, but this release reads version %s; a newer release or an untyped state machine wrote it"
@@ -122,8 +122,8 @@ public final class Encoding {
 
   /** This and {@link Output} are for one thread. The JDK's streams take a lock for each byte. */
   @SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
-  public static final class Input extends ByteArrayInputStream {
-    public Input(byte[] bytes) {
+  static final class Input extends ByteArrayInputStream {
+    Input(byte[] bytes) {
       super(bytes);
     }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import java.lang.reflect.AnnotatedElement;
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads {@link Since} from values. Safe for any thread. */
 @NullMarked
-public final class RequiredVersions {
+final class RequiredVersions {
   private record Marks(int ofType, Map<String, Integer> ofFields) {}
 
   private static final ClassValue<Marks> MARKS =
@@ -79,7 +78,7 @@ public final class RequiredVersions {
   }
 
   /** The version of the value itself, without its parts. */
-  public static int of(Object value) {
+  static int of(Object value) {
     if (value instanceof Enum<?> constant) {
       Marks marks = MARKS.get(constant.getDeclaringClass());
       return Math.max(marks.ofType(), marks.ofFields().getOrDefault(constant.name(), 1));
@@ -106,7 +105,7 @@ public final class RequiredVersions {
    * A subtype or constant in the value that a shape lacks, although it was recorded at a version
    * that should have it; null if there is none. The value's codec must not conflict with the shape.
    */
-  public static @Nullable String unrecorded(Object value, Shape shape, int version) {
+  static @Nullable String unrecorded(Object value, Shape shape, int version) {
     if (shape.kind() == Shape.Kind.SEALED || shape.kind() == Shape.Kind.ENUM) {
       String name = value.getClass().getSimpleName();
       if (value instanceof Enum<?> constant) {

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.Codec;
-import dev.balsa.raft.service.Since;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.shape.Shape.Kind;
@@ -31,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives codecs by reflection. The formats are in docs/6-internals/session-format.md. */
 @NullMarked
-public final class DerivedCodecs {
+final class DerivedCodecs {
   private static final int MAX_QUOTED_NAME = 64;
 
   /** The types being derived, to detect recursion. */
@@ -42,7 +40,7 @@ public final class DerivedCodecs {
 
   private DerivedCodecs() {}
 
-  public static <T> Codec<T> of(Class<T> type) {
+  static <T> Codec<T> of(Class<T> type) {
     if (type == Void.class) {
       // The session table stores a null result by itself, so nothing is ever encoded.
       String why = "Void is only for results; use an empty record for a command or state";
@@ -60,14 +58,14 @@ public final class DerivedCodecs {
   }
 
   /** {@link Shape#OPAQUE} unless the codec is derived from a record, sealed interface or enum. */
-  public static Shape shapeOf(Codec<?> codec) {
+  static Shape shapeOf(Codec<?> codec) {
     return codec instanceof Root<?> root && root.derived.shape().kind() != Kind.SCALAR
         ? root.derived.shape()
         : Shape.OPAQUE;
   }
 
   /** Whether Balsa has made this codec, so that equal values are known to give equal bytes. */
-  public static boolean isDerivedOrBuiltIn(Codec<?> codec) {
+  static boolean isDerivedOrBuiltIn(Codec<?> codec) {
     return codec instanceof Root || List.of(Codec.LONG, Codec.STRING, Codec.BYTES).contains(codec);
   }
 

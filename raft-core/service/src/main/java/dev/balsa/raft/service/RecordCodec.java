@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
-import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.shape.Defaults;
 import dev.balsa.raft.service.shape.Shape;
 import dev.balsa.raft.service.snapshot.SnapshotMode;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package dev.balsa.raft.service.codec;
+package dev.balsa.raft.service;
 
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -17,15 +17,15 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 @SuppressWarnings("UnsynchronizedOverridesSynchronized") // which is its purpose
-public final class Streams {
+final class Streams {
   private Streams() {}
 
   /** The caller must flush the result. */
-  public static DataOutputStream buffered(OutputStream out) {
+  static DataOutputStream buffered(OutputStream out) {
     return new UnlockedOutput(new OutputBuffer(out));
   }
 
-  public static DataInputStream buffered(InputStream in) {
+  static DataInputStream buffered(InputStream in) {
     return new DataInputStream(new InputBuffer(in));
   }
 
