@@ -63,7 +63,9 @@ public final class ReplicaCondition {
     /** It has asked a peer for a state to replace its own. */
     RESTORING(WAITS, WAITS, NO, NO, NO, NO),
     /** Its state is corrupt or partly replaced. */
-    DISCARDED(WAITS, WAITS, WAITS, NO, NO, NO);
+    DISCARDED(WAITS, WAITS, WAITS, NO, NO, NO),
+    /** Its disk is full or stalled, while another member leads and has committed beyond it. */
+    DISK_BEHIND(NO, NO, YES, NO, YES, NO);
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<Answer> answers;

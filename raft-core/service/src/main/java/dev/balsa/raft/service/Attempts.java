@@ -61,7 +61,7 @@ final class Attempts {
         operation = Operation.owned(owner, operation);
       }
       omitsFence = false;
-      return node.proposeNoCopy(Operation.CODEC.encode(operation));
+      return node.proposeRepeatable(Operation.CODEC.encode(operation));
     }
 
     /** The fence also rejects calls on a member that lagged, or that only overlap an expiry. */

@@ -103,7 +103,7 @@ final class ShapeGate {
   }
 
   private static CompletableFuture<Boolean> afterHeldEntries(RaftNode<?> node) {
-    return node.proposeNoCopy(Operation.CODEC.encode(new Operation.Close(0)))
+    return node.proposeRepeatable(Operation.CODEC.encode(new Operation.Close(0)))
         .handle(
             (applied, failure) -> {
               if (failure != null) {

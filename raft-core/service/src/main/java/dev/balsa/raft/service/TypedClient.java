@@ -277,20 +277,23 @@ public final class TypedClient<C, R> {
   }
 
   private Call.Attempt<R> attemptOf(Operation operation) {
-    Session.Owner caller = owner;
-    // A session's row names the owner that pays for it, so only a bound one must say who calls.
-    if (caller == null
-        || operation instanceof Operation.Plain
-        || !(caller.isBound() || operation instanceof Operation.Open)) {
+    if (operation instanceof Operation.Plain) {
       byte[] entry = Operation.CODEC.encode(operation);
       return node -> node.proposeNoCopy(entry);
     }
+    Session.Owner caller = owner;
+    // A session's row names the owner that pays for it, so only a bound one must say who calls.
+    if (caller == null || !(caller.isBound() || operation instanceof Operation.Open)) {
+
+      byte[] entry = Operation.CODEC.encode(operation);
+      return node -> node.proposeRepeatable(entry);
+    }
     return node -> {
       if (Operation.hasLevel(node.status(), 3)) {
-        return node.proposeNoCopy(Operation.CODEC.encode(Operation.owned(caller, operation)));
+        return node.proposeRepeatable(Operation.CODEC.encode(Operation.owned(caller, operation)));
       }
       if (!caller.isBound()) {
-        return node.proposeNoCopy(Operation.CODEC.encode(operation));
+        return node.proposeRepeatable(Operation.CODEC.encode(operation));
       }
       // Retryable, because a member that lags or has just started may not know the level yet.
       return CompletableFuture.failedFuture(

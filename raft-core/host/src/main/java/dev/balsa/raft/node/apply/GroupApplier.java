@@ -583,11 +583,20 @@ public final class GroupApplier<R> {
 
   /** Refuses the waiting reads whose time is over by tick {@code now}. */
   public void expireReads(long now, Refusal refusal) {
+    refuseParked(read -> read.deadline <= now, refusal);
+  }
+
+  /** Refuses the linearizable reads that wait for their index. */
+  public void refuseLinearizableReads(Refusal refusal) {
+    refuseParked(read -> !read.isLocal, refusal);
+  }
+
+  private void refuseParked(Predicate<Read<?>> filter, Refusal refusal) {
     parked
         .values()
         .removeIf(
             batches -> {
-              batches.removeIf(batch -> !batch.expire(now, read -> refusalOf(read, refusal)));
+              batches.removeIf(batch -> !batch.refuseIf(filter, read -> refusalOf(read, refusal)));
               return batches.isEmpty();
             });
     hasParked = !parked.isEmpty();

@@ -357,6 +357,12 @@ public final class GroupHealth {
       case FAILED, STOPPED -> new Refusal(Refusal.Reason.STOPPED, 0);
       case HALTED, REOPENING -> suspension.refusal();
       case REMOVED -> new Refusal(Refusal.Reason.NOT_A_MEMBER, leader);
+      // Clients of every release take this reason to another member.
+      case DISK_BEHIND ->
+          new Refusal(
+              Refusal.Reason.NOT_LEADER,
+              leader,
+              "this member's disk is full or stalled, and the group has committed beyond it; use another member");
       case SUPERSEDED ->
           new Refusal(
               Refusal.Reason.RESTORING,

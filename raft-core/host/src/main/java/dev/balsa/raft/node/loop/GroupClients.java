@@ -189,8 +189,13 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
   }
 
   private void onSnapshotAsk(SnapshotAsk ask) {
-    // A removed member still has a log to compact.
-    Limit limit = group.condition().with(Limit.REMOVED, false).refusing(Use.READ);
+    // A removed member still has a log to compact, and a snapshot can free a full disk.
+    Limit limit =
+        group
+            .condition()
+            .with(Limit.REMOVED, false)
+            .with(Limit.DISK_BEHIND, false)
+            .refusing(Use.READ);
     Refusal obstacle = group.health().refusal(limit, 0);
     if (obstacle != null) {
       endings.end(() -> ask.refuse(obstacle));
@@ -305,6 +310,18 @@ final class GroupClients<R> implements LeaderPlacement.Requests, GroupPart {
     if (proposer.waitingCount() < waited && proposer.hasUncommitted()) {
       delay.onSent(waited - proposer.waitingCount(), isFirst);
     }
+  }
+
+  /** Ends the requests that another member can serve sooner. */
+  void shed(Refusal refusal) {
+    refuseUnsent(refusal);
+    proposer.endRepeatable(refusal.detail());
+    endings.end(() -> parts.applier().refuseLinearizableReads(refusal));
+  }
+
+  /** Asks the leader for its commit index. */
+  void probe() {
+    reads.probe();
   }
 
   private void refuseUnsent(Refusal refusal) {

@@ -72,6 +72,7 @@ public final class GroupFeatures<R> {
   public final LeaderTerm leaderTerm;
   public final Waiters waiters;
   final ApplyLag lag;
+  final DiskLag diskLag;
   final GroupSleep sleep;
   final GroupClients<R> clients;
   final GroupSnapshots snapshots;
@@ -118,6 +119,7 @@ public final class GroupFeatures<R> {
     this.clients =
         new GroupClients<>(
             context, shared, peers.reports(), host.leaderLinks(), lag, this::anyTarget, delay);
+    this.diskLag = new DiskLag(loop, clients, context.options.electionTicks());
     this.sleep =
         new GroupSleep(context, loop, core, clock, host.hostLinks(), clients::isProbeAnswer);
     ColdReads coldReads = new ColdReads(context, loop, core, retries, loop::checkEntries);
@@ -219,6 +221,7 @@ public final class GroupFeatures<R> {
             self,
             events,
             new PeerUpdates(peers),
+            diskLag,
             clients,
             new FounderQueries(context, peers, core),
             new NewGroupCheck(context, peers, core, health.id()),

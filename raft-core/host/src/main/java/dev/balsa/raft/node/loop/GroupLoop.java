@@ -200,7 +200,11 @@ public final class GroupLoop<R> extends TickWheel.Timer implements PeerGroup, Re
 
   @Override
   public ReplicaCondition condition() {
-    return health.condition().with(Limit.STOPPED, isStopped).with(Limit.REMOVED, isRemoved());
+    return health
+        .condition()
+        .with(Limit.STOPPED, isStopped)
+        .with(Limit.REMOVED, isRemoved())
+        .with(Limit.DISK_BEHIND, features.diskLag.isBehind());
   }
 
   @Override

@@ -159,6 +159,11 @@ final class PendingProposals<R> {
         .removeIf(batch -> Proposals.expire(batch.items, batch.latest, now, unknown) == 0);
   }
 
+  /** Ends those that their callers can send again. */
+  void endRepeatable(Consumer<Proposal<R>> unknown) {
+    batches.values().removeIf(batch -> Proposals.endRepeatable(batch.items, unknown) == 0);
+  }
+
   /** Ends all. */
   void endAll(Consumer<Proposal<R>> unknown) {
     expire(Long.MAX_VALUE, unknown);

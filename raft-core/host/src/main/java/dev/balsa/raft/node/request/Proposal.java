@@ -32,6 +32,9 @@ public final class Proposal<R> extends Request<R> {
   /** The only term in which it may be appended, and only here. Set before it is submitted. */
   public long term = ANY_TERM;
 
+  /** Whether its caller can safely send it again. Set before it is submitted. */
+  public boolean isRepeatable;
+
   public Proposal(RequestGate gate, byte[] command, CompletableFuture<R> future) {
     super(gate, future);
     this.command = command;

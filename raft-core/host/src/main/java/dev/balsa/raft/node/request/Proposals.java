@@ -41,4 +41,19 @@ public final class Proposals {
     }
     return left;
   }
+
+  /** Ends those that their callers can send again, and returns how many others are left. */
+  static <R> int endRepeatable(Proposal<R>[] items, Consumer<Proposal<R>> unknown) {
+    int left = 0;
+    for (int i = 0; i < items.length; i++) {
+      Proposal<R> item = items[i];
+      if (item != null && item.isRepeatable) {
+        items[i] = null;
+        unknown.accept(item);
+      } else if (item != null) {
+        left++;
+      }
+    }
+    return left;
+  }
 }

@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -47,9 +48,13 @@ public final class Proposer<R> {
     /** The member that it was sent to. */
     final long leader;
 
-    Forwarded(Proposal<R>[] items, long leader) {
+    /** The term in which it was sent. */
+    final long term;
+
+    Forwarded(Proposal<R>[] items, long leader, long term) {
       this.items = items;
       this.leader = leader;
+      this.term = term;
     }
   }
 
@@ -74,6 +79,9 @@ public final class Proposer<R> {
 
   /** The highest index that is at the state machine. */
   private long applyingIndex;
+
+  /** The term of the last entry that went to the state machine. */
+  private long applyingTerm;
 
   public Proposer(
       HostContext context, GroupCore core, Endings<R> endings, long applied, LongSupplier ticks) {
@@ -256,7 +264,9 @@ public final class Proposer<R> {
   }
 
   private void onForwarded(Proposal<R>[] batch) {
-    forwarded.put(lastSequence + 1, new Forwarded<>(batch, core.status().leader()));
+    Status status = core.status();
+    forwarded.put(
+        lastSequence + 1, new Forwarded<>(batch, status.leader(), status.hardState().term()));
     backlog.onForwarded(lastSequence + 1, bytesOf(batch));
     lastSequence += batch.length;
     context.metrics.proposalsForwarded.add(batch.length);
@@ -366,7 +376,13 @@ public final class Proposer<R> {
   public Proposal<R>[] onCommitted(List<Entry> entries) {
     applyingIndex = entries.get(entries.size() - 1).index();
     backlog.onCommitted(applyingIndex);
-    backlog.onTermCommitted(entries.get(entries.size() - 1).term());
+    long term = entries.get(entries.size() - 1).term();
+    backlog.onTermCommitted(term);
+    if (term != applyingTerm) {
+      applyingTerm = term;
+      // Not at the election: while the new leader waits for old leases, a retry would gain nothing.
+      endRepeatableForwards(term, "the leader was replaced before it answered");
+    }
     // Commands are refused until a founding id has committed, and need not wait for a tick after
     // that.
     isHeld &= entries.get(0).type() != EntryType.CONFIGURATION;
@@ -402,6 +418,21 @@ public final class Proposer<R> {
       sent.latest = Math.min(sent.latest, latest);
     }
     return !forwarded.isEmpty();
+  }
+
+  /** Ends, as unknown, the commands in flight that their callers can send to another member. */
+  public void endRepeatable(String why) {
+    endRepeatableForwards(Long.MAX_VALUE, why);
+    pending.endRepeatable(proposal -> endings.endUnknown(proposal, why));
+  }
+
+  /** Never a refusal: the leader may have replicated a command whose answer was lost. */
+  private void endRepeatableForwards(long beforeTerm, String why) {
+    Consumer<Proposal<R>> unknown = proposal -> endings.endUnknown(proposal, why);
+    forwarded
+        .values()
+        .removeIf(
+            sent -> sent.term < beforeTerm && Proposals.endRepeatable(sent.items, unknown) == 0);
   }
 
   /** Lets the next flush try the held proposals again. */

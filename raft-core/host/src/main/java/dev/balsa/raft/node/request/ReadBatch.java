@@ -4,6 +4,7 @@ package dev.balsa.raft.node.request;
 import dev.balsa.raft.model.Refusal;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -40,11 +41,11 @@ public record ReadBatch(List<Read<?>> reads) {
     }
   }
 
-  /** Refuses those whose time is over by tick {@code now}; returns whether any is left. */
-  public boolean expire(long now, Function<Read<?>, Refusal> refusal) {
+  /** Refuses those that match; returns whether any is left. */
+  public boolean refuseIf(Predicate<Read<?>> filter, Function<Read<?>, Refusal> refusal) {
     reads.removeIf(
         read -> {
-          boolean isOver = read.deadline <= now;
+          boolean isOver = filter.test(read);
           if (isOver) {
             read.refuse(refusal.apply(read));
           }
