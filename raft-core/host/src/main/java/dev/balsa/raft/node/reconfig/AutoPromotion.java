@@ -94,17 +94,6 @@ final class AutoPromotion {
     return request.equals(last);
   }
 
-  /** Whether this leader's last promotion is appended and not committed yet. */
-  boolean isUncommitted() {
-    if (last == null || last.entry == null) {
-      return false;
-    }
-    Status status = core.status();
-    return status.role() == RoleType.LEADER
-        && status.hardState().term() == last.entry.term()
-        && status.hardState().commit() < last.entry.index();
-  }
-
   /**
    * The change without the promotions that a leader has made already. A program that sets {@code
    * autoPromote} and also promotes the learner itself must not fail by losing that race.

@@ -104,7 +104,7 @@ final class ChangeReceiver {
     var unused =
         outcome.whenComplete(
             (membership, failure) -> group.post(() -> onOutcome(message, membership, failure)));
-    // Not the clients' gate: at most one change is checked at a time, and others end at once.
+    // Not the clients' gate: each member forwards one change at a time.
     RequestGate gate = new RequestGate(1, 0);
     gate.maybeEnter(0);
     MembershipChange change = Addresses.normalized(message.change(), context.transport);

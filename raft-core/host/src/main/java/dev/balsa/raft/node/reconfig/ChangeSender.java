@@ -46,7 +46,7 @@ final class ChangeSender {
 
   private final CheckedRequest.Scope scope;
   private final HostContext context;
-  private final MembershipRequest request;
+  final MembershipRequest request;
   private final Consumer<MembershipRequest> changeHere;
   private final long timeoutTicks;
   private final long latest;

@@ -46,8 +46,11 @@ public final class MembershipChanges {
 
   private final AutoPromotion promotion;
 
-  /** Users' requests that wait for an automatic promotion to commit. The gate bounds them. */
+  /** Users' requests that wait here; see {@link #mustWait}. The gate bounds them. */
   private final ArrayDeque<MembershipRequest> held = new ArrayDeque<>(0);
+
+  /** Requests that wait until this member has forwarded a routine one, likewise. */
+  private final ArrayDeque<MembershipRequest> unsent = new ArrayDeque<>(0);
 
   private final ChangeReceiver receiver;
   private @Nullable CheckedRequest current;
@@ -63,7 +66,7 @@ public final class MembershipChanges {
   }
 
   public boolean isIdle() {
-    return current == null && sender == null && held.isEmpty();
+    return current == null && sender == null && held.isEmpty() && unsent.isEmpty();
   }
 
   public void onStatus(Status status) {
@@ -85,22 +88,60 @@ public final class MembershipChanges {
 
   public void submit(MembershipRequest request) {
     if (request.kind == MembershipRequest.Kind.FORWARD) {
-      forward(request);
+      unsent.add(request);
+      forwardUnsent();
     } else {
       submitHere(request);
     }
   }
 
-  /** A user's request is never refused because an automatic promotion is in progress. */
+  /** A user's request is never refused at once because of a change that Balsa makes itself. */
   private void submitHere(MembershipRequest request) {
     if (current != null && promotion.isOwn(current.request)) {
       cancel(busy());
     }
-    if (!held.isEmpty() || promotion.isUncommitted()) {
+    // A forced change must not queue behind requests that wait for the check that it cancels.
+    boolean queues = !held.isEmpty() && request.kind != MembershipRequest.Kind.FORCE;
+    if (queues || mustWait(request)) {
       held.add(request);
     } else {
       start(request);
     }
+  }
+
+  /**
+   * Whether this leader is busy, and not with a caller's open change of members. The core appends
+   * most of Balsa's own entries without a request: the founding id, incarnations, the first feature
+   * level, lease settings and the replacement of a lost directory.
+   */
+  private boolean mustWait(MembershipRequest request) {
+    Status status = core.status();
+    if (status.role() != RoleType.LEADER || !scope.appended().allMatch(this::isRoutine)) {
+      return false;
+    }
+    // The other kinds need no check, so one that is in progress is not in their way.
+    boolean needsCheck =
+        request.kind != MembershipRequest.Kind.FORCE
+            && request.kind != MembershipRequest.Kind.LEAVE_JOINT;
+    if (current != null && needsCheck) {
+      return isRoutine(current.request);
+    }
+    return status.membership().id().index() > status.hardState().commit();
+  }
+
+  /**
+   * Whether Balsa makes such requests by itself. Shards raise their feature level and servers
+   * publish their client address through the public API, so those are recognized by their content.
+   */
+  private boolean isRoutine(MembershipRequest request) {
+    return switch (request.kind) {
+      case RAISE_FEATURE_LEVEL -> true;
+      case FORCE, LEAVE_JOINT -> false;
+      case CHANGE, FORWARD ->
+          promotion.isOwn(request)
+              || request.change.steps().stream()
+                  .allMatch(MembershipChange.UpdateContext.class::isInstance);
+    };
   }
 
   private void start(MembershipRequest request) {
@@ -113,12 +154,16 @@ public final class MembershipChanges {
     }
   }
 
-  private void forward(MembershipRequest request) {
-    // The leader remembers one request for each member.
-    if (sender == null) {
-      sender = new ChangeSender(scope, request, this::changeHere, group.ticks());
-    } else {
-      refuse(request, busy());
+  /** One at a time, because the leader remembers one request for each member. */
+  private void forwardUnsent() {
+    while (!unsent.isEmpty()) {
+      if (sender == null) {
+        sender = new ChangeSender(scope, unsent.remove(), this::changeHere, group.ticks());
+      } else if (isRoutine(sender.request) && group.ticks() < unsent.element().deadline) {
+        return;
+      } else {
+        refuse(unsent.remove(), busy());
+      }
     }
   }
 
@@ -246,12 +291,13 @@ public final class MembershipChanges {
 
   /** To be called in each iteration of the loop, and with each tick unless idle. */
   public void advance() {
+    forwardUnsent();
     if (sender != null) {
       sender.advance(group.ticks());
       sender = sender.isDone() ? null : sender;
     }
     while (!held.isEmpty()
-        && (!promotion.isUncommitted() || held.element().deadline <= group.ticks())) {
+        && (!mustWait(held.element()) || held.element().deadline <= group.ticks())) {
       // Removed afterwards: if this throws, stop must still find it.
       start(held.element());
       held.remove();
@@ -282,6 +328,9 @@ public final class MembershipChanges {
     cancel(refusal);
     while (!held.isEmpty()) {
       refuse(held.remove(), refusal);
+    }
+    while (!unsent.isEmpty()) {
+      refuse(unsent.remove(), refusal);
     }
   }
 

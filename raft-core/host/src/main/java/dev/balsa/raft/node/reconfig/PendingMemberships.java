@@ -46,6 +46,10 @@ public final class PendingMemberships {
     return waiting.isEmpty();
   }
 
+  boolean allMatch(Predicate<MembershipRequest> condition) {
+    return waiting.stream().allMatch(condition);
+  }
+
   /** The core has answered. */
   void onAnswer(MembershipRequest request, ProposeResult result) {
     if (result.isAccepted()) {
