@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.cluster.Focus;
 import dev.balsa.raft.simulator.host.Feature;
 import dev.balsa.raft.simulator.nemesis.FaultKind;
@@ -34,6 +35,8 @@ public final class Faults {
   /** Most mistakes take longer, and then follow each other at once. */
   private static final long MISTAKE_NANOS = 4_000_000_000L;
 
+  private static final int NEWEST_LEVEL = RaftHost.supportedFeatureLevel();
+
   private final Predicate<FaultKind> enabled;
   private final Plan plan;
   private final boolean mustRecover;
@@ -41,9 +44,10 @@ public final class Faults {
   private final boolean playsOperator;
   private final boolean withoutPreVote;
   private final Focus focus;
+  private final int firstLevel;
 
   private Faults(Predicate<FaultKind> enabled, Plan plan) {
-    this(enabled, plan, true, Mix.NONE, false, false, Focus.NONE);
+    this(enabled, plan, true, Mix.NONE, false, false, Focus.NONE, NEWEST_LEVEL);
   }
 
   private Faults(
@@ -53,7 +57,8 @@ public final class Faults {
       Mix mix,
       boolean playsOperator,
       boolean withoutPreVote,
-      Focus focus) {
+      Focus focus,
+      int firstLevel) {
     this.enabled = enabled;
     this.plan = plan;
     this.mustRecover = mustRecover;
@@ -61,6 +66,7 @@ public final class Faults {
     this.playsOperator = playsOperator;
     this.withoutPreVote = withoutPreVote;
     this.focus = focus;
+    this.firstLevel = firstLevel;
   }
 
   /** A world in which nothing fails. */
@@ -114,7 +120,7 @@ public final class Faults {
    * it must do nothing wrong, and each member that stops must say what is damaged.
    */
   public Faults beyondRecovery() {
-    return new Faults(enabled, plan, false, mix, playsOperator, withoutPreVote, focus);
+    return new Faults(enabled, plan, false, mix, playsOperator, withoutPreVote, focus, firstLevel);
   }
 
   /**
@@ -158,7 +164,8 @@ public final class Faults {
         mix,
         true,
         false,
-        Focus.NONE);
+        Focus.NONE,
+        NEWEST_LEVEL);
   }
 
   /** Each seed draws every feature by itself, and a quarter of the kinds that go with them. */
@@ -297,6 +304,8 @@ public final class Faults {
    * backups and restores, recoveries from a lost quorum, hosts on the release of {@link
    * ShardedSimulation#upgradeFrom}, and more shards of other sizes. A restore or a recovery takes a
    * shard's history back, and the model follows it.
+   *
+   * <p>A service may need the newest feature level, so older ones take {@link #fromFeatureLevel}.
    */
   public Faults wide() {
     // Leases state a bound on the drift of clocks, which a jump would break.
@@ -313,6 +322,33 @@ public final class Faults {
         (chance, horizon) -> Stream.concat(plan.draw(chance, horizon), more.draw(chance, horizon)));
   }
 
+  /**
+   * These faults, on a cluster that is upgraded from an older feature level. All hosts start
+   * limited to this level, and restart one at a time without the limit. Half of the seeds also roll
+   * them back once, and most seeds then raise the level. By default hosts have no limit.
+   *
+   * @param level a level at which the service works; with shards at least 2
+   * @throws IllegalArgumentException unless the level is 0 to {@link
+   *     RaftHost#supportedFeatureLevel}, or if these faults have drills or operators' mistakes
+   */
+  public Faults fromFeatureLevel(int level) {
+    if (level < 0 || level > NEWEST_LEVEL) {
+      throw new IllegalArgumentException(
+          "the feature level must be 0 to %s, but is %s".formatted(NEWEST_LEVEL, level));
+    }
+    if (level < NEWEST_LEVEL && enabled().stream().anyMatch(FaultKind::isProcedure)) {
+      throw new IllegalArgumentException(
+          "drills and operators' mistakes need feature level %s, not %s; use a profile such as mixed or shards"
+              .formatted(NEWEST_LEVEL, level));
+    }
+    return new Faults(enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, focus, level);
+  }
+
+  /** The level that was given to {@link #fromFeatureLevel}; the newest if none was. */
+  public int firstFeatureLevel() {
+    return firstLevel;
+  }
+
   /** With the preset in every seed. It includes repair, which assumes that disks do not lie. */
   Faults withPreset() {
     Predicate<FaultKind> fits = kind -> !kind.isUndetectable();
@@ -321,20 +357,23 @@ public final class Faults {
   }
 
   private Faults with(Predicate<FaultKind> kinds, Plan strikes) {
-    return new Faults(kinds, strikes, mustRecover, mix, playsOperator, withoutPreVote, focus);
+    return new Faults(
+        kinds, strikes, mustRecover, mix, playsOperator, withoutPreVote, focus, firstLevel);
   }
 
   private Faults with(Focus area) {
-    return new Faults(enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, area);
+    return new Faults(
+        enabled, plan, mustRecover, mix, playsOperator, withoutPreVote, area, firstLevel);
   }
 
   private Faults with(Mix features) {
-    return new Faults(enabled, plan, mustRecover, features, playsOperator, withoutPreVote, focus);
+    return new Faults(
+        enabled, plan, mustRecover, features, playsOperator, withoutPreVote, focus, firstLevel);
   }
 
   /** These faults, for members that never run with pre-vote. Otherwise each seed draws that. */
   public Faults withoutPreVote() {
-    return new Faults(enabled, plan, mustRecover, mix, playsOperator, true, focus);
+    return new Faults(enabled, plan, mustRecover, mix, playsOperator, true, focus, firstLevel);
   }
 
   /**

@@ -126,6 +126,8 @@ public record SeedResult(
     if (judgement.isUndecided()) {
       marks.add(Marks.UNDECIDED);
     }
+    SortedMap<String, Long> counts = new TreeMap<>(faults(nemesis));
+    counts.putAll(world.levels().events());
     return new SeedResult(
         seed,
         violation == null ? null : violation.toString(),
@@ -138,7 +140,7 @@ public record SeedResult(
         figures.unknown(),
         world.leaders(),
         world.crashes(),
-        faults(nemesis),
+        counts,
         marks,
         nemesis.strikes().stream().map(Strike::toString).toList(),
         judgement.picture(),

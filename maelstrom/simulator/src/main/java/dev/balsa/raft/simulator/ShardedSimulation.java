@@ -171,6 +171,7 @@ public final class ShardedSimulation<R> {
     ShardedRun<R> run =
         new ShardedRun<>(chance, faults.settings(chance), first, release, specification);
     Cluster<?> cluster = run.cluster();
+    cluster.levels().startAt(faults.firstFeatureLevel());
     if (lines != null) {
       cluster.trace().tell(lines);
     }
@@ -180,6 +181,7 @@ public final class ShardedSimulation<R> {
       if (cluster.verdict().violation() == null) {
         nemesis.begin();
         run.begin(duration.toMillis(), nemesis.anyOf(FaultKind.turbulence()));
+        cluster.levels().begin(duration.toNanos());
         nemesis.run(duration.toNanos());
       }
       if (cluster.verdict().violation() == null) {

@@ -2,6 +2,7 @@
 package dev.balsa.raft.simulator;
 
 import dev.balsa.raft.checker.Budget;
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedMachine;
 import dev.balsa.raft.simulator.check.Verdict;
@@ -289,7 +290,9 @@ public final class Simulation<R> {
             faults.area(),
             features,
             wiring);
-    World<R> world = new World<>(setup, chance, Strike.areOfOneKind(strikes));
+    boolean upgrades = faults.firstFeatureLevel() < RaftHost.supportedFeatureLevel();
+    World<R> world = new World<>(setup, chance, Strike.areOfOneKind(strikes) && !upgrades);
+    world.levels().startAt(faults.firstFeatureLevel());
     if (lines != null) {
       world.trace().tell(lines);
     }
@@ -300,6 +303,7 @@ public final class Simulation<R> {
       onBegun.accept(world);
       nemesis.begin();
       world.operator().begin();
+      world.levels().begin(duration.toNanos());
       nemesis.run(duration.toNanos());
       new Ending<>(world, nemesis).check();
     }

@@ -498,6 +498,7 @@ public final class RaftHost implements AutoCloseable {
     private Path machineDirectory;
     private boolean requiresAllFounders;
     private int backgroundThreads = 1;
+    private int maxFeatureLevel = HostSettings.FEATURE_LEVEL;
     private NodeOptions options = NodeOptions.DEFAULTS;
     private NodeListener listener = NodeListener.NONE;
     private LongFunction<TraceSink> traces = group -> null;
@@ -533,6 +534,24 @@ public final class RaftHost implements AutoCloseable {
     /** See {@link RaftHostBuilder#backgroundThreads}; each is an agent, and the default is 1. */
     public Builder backgroundThreads(int count) {
       this.backgroundThreads = checkedBackgroundThreads(count);
+      return this;
+    }
+
+    /**
+     * For tests of upgrades: the host supports no higher feature level, like an older release. It
+     * reports this level to its peers, founds groups at no higher one, prevents a raise beyond it,
+     * and does not start a group that is above it. The default is {@link #supportedFeatureLevel}.
+     *
+     * @throws InvalidOptionException unless the level is 0 to {@link #supportedFeatureLevel}
+     */
+    public Builder maxFeatureLevel(int level) {
+      if (level < 0 || level > supportedFeatureLevel()) {
+        throw new InvalidOptionException(
+            "maxFeatureLevel",
+            "maxFeatureLevel must be 0 to %s (maxFeatureLevel=%s)"
+                .formatted(supportedFeatureLevel(), level));
+      }
+      this.maxFeatureLevel = level;
       return this;
     }
 
@@ -612,7 +631,8 @@ public final class RaftHost implements AutoCloseable {
               listener,
               machineDirectory,
               requiresAllFounders,
-              backgroundThreads),
+              backgroundThreads,
+              maxFeatureLevel),
           traces);
     }
 

@@ -35,6 +35,7 @@ public final class TestMember implements NodeListener {
   Runnable onRoleChange = () -> {};
   Throwable fatal;
   boolean requiresAllFounders;
+  int maxFeatureLevel = RaftHost.supportedFeatureLevel();
 
   /** Whom it asks to be admitted, null if it is among the first members. */
   public Members contacts;
@@ -59,6 +60,7 @@ public final class TestMember implements NodeListener {
             .transport(transport)
             .options(options)
             .listener(this)
+            .maxFeatureLevel(maxFeatureLevel)
             .requireAllFounders(requiresAllFounders)
             .build();
     for (long group = 1; group <= groups; group++) {

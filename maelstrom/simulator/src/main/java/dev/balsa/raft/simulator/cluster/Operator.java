@@ -401,7 +401,7 @@ public final class Operator<R> {
       maybeRepair(leader);
       if ((world.repairs() && level == 0)
           || (level < MachineControl.FEATURE_LEVEL && usesTimeOrVersions(leader))) {
-        leader.run(() -> leader.node().raiseFeatureLevel());
+        world.levels().maybeRaise(leader, leader.node());
       }
     }
     if (world.repairs()) {

@@ -136,7 +136,7 @@ public final class MembershipFaults {
       return null;
     }
     if (chance.oneIn(4)) {
-      return asked.run(() -> asked.node().raiseFeatureLevel()) ? Fault.BY_ITSELF : null;
+      return world.levels().maybeRaise(asked, asked.node()) ? Fault.BY_ITSELF : null;
     }
     if (chance.oneIn(4) && asked.view().membership().voters().size() <= MAX_ABSENT) {
       return world.operator().addAbsentVoters() ? Fault.BY_ITSELF : null;

@@ -57,6 +57,7 @@ public abstract class Cluster<M extends Machine> {
   private final List<M> machines = new ArrayList<>();
 
   private final Triggers triggers;
+  private final LevelUpgrade levels;
   private final Map<Long, FailingCommands> failingCommands = new TreeMap<>();
   private final boolean setsLeases;
   private long crashes;
@@ -73,6 +74,7 @@ public abstract class Cluster<M extends Machine> {
     this.scheduler = new Scheduler(chance);
     this.trace = new Trace(scheduler);
     this.triggers = new Triggers(marks, trace);
+    this.levels = new LevelUpgrade(this);
     this.groups = new Groups(options, this::onViolation);
     this.turnDelays = chance.fork("turn delays");
     this.network = new SimulatedNetwork(scheduler, chance, trace);
@@ -264,6 +266,11 @@ public abstract class Cluster<M extends Machine> {
   /** The marks at which faults can be aimed. */
   public final Triggers triggers() {
     return triggers;
+  }
+
+  /** The feature levels that the hosts support. */
+  public final LevelUpgrade levels() {
+    return levels;
   }
 
   public final SeededRandom chance() {

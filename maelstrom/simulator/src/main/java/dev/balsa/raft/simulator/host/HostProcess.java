@@ -84,6 +84,7 @@ public final class HostProcess implements Turns.Member {
     RaftHost.Builder builder =
         RaftHost.manualBuilder(machine.clock())
             .backgroundThreads(cluster.chance().fork("background threads").oneIn(2) ? 1 : 3)
+            .maxFeatureLevel(cluster.levels().limitOf(machine.id()))
             .storage(storage)
             .transport(transport)
             .options(cluster.options())
@@ -117,6 +118,8 @@ public final class HostProcess implements Turns.Member {
           && cluster.setsLeases()) {
         machine.later(
             machine.chance().between(0, cluster.timeouts(2)), () -> setLeases(watch.group()));
+      } else if (event instanceof TraceEvent.Configured configured) {
+        cluster.levels().onConfigured(machine, watch.group(), configured.membership());
       }
       if (!(event instanceof TraceEvent.Ticked || event instanceof TraceEvent.HandedOut)) {
         coreEvents++;

@@ -120,6 +120,7 @@ public final class ShardedRun<R> implements AutoCloseable {
     Convergence convergence = new Convergence(world, world.operator.live, world.lastVersion);
     await(Property.LIVENESS, this::unfinishedCalls);
     await(Property.CONVERGENCE, convergence::problems);
+    await(Property.CONVERGENCE, world.levels()::unraised);
     // The clock stays wrong. With all voters reachable, it must not matter.
     world.passMillis(world.mayTimeLag ? CLOCK_POLL_MILLIS : 0);
     world.mayTimeLag = false;

@@ -34,7 +34,7 @@ final class Jobs implements AutoCloseable {
   }
 
   /** A seed cannot be interrupted, and nobody is to wait for one that is not wanted any more. */
-  private static Thread daemon(Runnable work) {
+  static Thread daemon(Runnable work) {
     Thread thread = new Thread(work, "simulate");
     thread.setDaemon(true);
     return thread;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.Faults;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -11,8 +12,19 @@ import java.util.stream.Collectors;
  *
  * @param subject what is simulated
  * @param property what was broken
+ * @param firstLevel the feature level at which the hosts start
  */
-record RegressionTest(Subject subject, String property) {
+record RegressionTest(Subject subject, String property, int firstLevel) {
+  RegressionTest(Subject subject, String property) {
+    this(subject, property, subject.faults().firstFeatureLevel());
+  }
+
+  private String levelCall() {
+    return firstLevel < RaftHost.supportedFeatureLevel()
+        ? ".fromFeatureLevel(" + firstLevel + ")"
+        : "";
+  }
+
   private String calls() {
     Faults settings = subject.profile().faults();
     return (settings.mustRecover() ? "" : ".beyondRecovery()")
@@ -52,7 +64,7 @@ record RegressionTest(Subject subject, String property) {
         needsProfile
             ? "        Profile.named(\"" + subject.profile().name() + "\").faults().only("
             : "        Faults.exactly(",
-        schedule + ")" + (needsProfile ? "" : calls()) + ";",
+        schedule + ")" + (needsProfile ? "" : calls()) + levelCall() + ";",
         "    SeedResult result =",
         "        " + subject.source(),
         "            .duration(Duration.ofSeconds(" + subject.length().toSeconds() + "))",

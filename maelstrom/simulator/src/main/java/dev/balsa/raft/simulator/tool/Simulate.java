@@ -49,6 +49,10 @@ public final class Simulate implements Callable<Integer> {
   private static final int BROKEN = 1;
   private static final int USAGE = 2;
   private static final int MAX_JOBS = 1_024;
+  private static final int MAX_MINUTES = 99_999;
+
+  /** A seed takes seconds, so one that runs this long after the end of a search hangs. */
+  private static final Duration HANG_TIMEOUT = Duration.ofMinutes(10);
 
   private static final String EACH_IN_TURN = "all";
 
@@ -63,6 +67,12 @@ public final class Simulate implements Callable<Integer> {
 
     @Option(names = "--seeds", description = "Run so many seeds; ends with one line of counts.")
     private Long seeds;
+
+    @Option(
+        names = "--minutes",
+        description =
+            "Start seeds for so many minutes, and continue after a failure; ends with the counts of seeds, failures and exemptions.")
+    private Integer minutes;
 
     @Option(names = "--profiles", description = "List the profiles: name, alias, size and faults.")
     private boolean profiles;
@@ -79,7 +89,7 @@ public final class Simulate implements Callable<Integer> {
   @Option(
       names = "--jobs",
       defaultValue = "1",
-      description = "How many of --seeds run at once, a thread each (1). The results are the same.")
+      description = "How many seeds run at once, a thread each (1). The results are the same.")
   private int jobs;
 
   @Option(
@@ -120,6 +130,13 @@ public final class Simulate implements Callable<Integer> {
       description =
           "Add the wide workload: backups, recoveries, late and repeated requests and more. The built-in services of shards and mixed always have it.")
   private boolean wide;
+
+  @Option(
+      names = "--feature-level",
+      paramLabel = "LEVEL",
+      description =
+          "Start all hosts limited to this feature level, then upgrade them and raise it. The built-in services of shards and mixed draw one by default.")
+  private Integer featureLevel;
 
   @Option(names = "--hashes", description = "Print the trace hash of each of --seeds.")
   private boolean hashes;
@@ -209,7 +226,7 @@ public final class Simulate implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     check();
     if (which.profiles) {
       for (Profile each : Profile.all()) {
@@ -220,6 +237,9 @@ public final class Simulate implements Callable<Integer> {
       }
       return 0;
     }
+    if (which.minutes != null) {
+      return search(Duration.ofMinutes(which.minutes));
+    }
     return which.seed != null ? one(which.seed) : many();
   }
 
@@ -227,6 +247,10 @@ public final class Simulate implements Callable<Integer> {
     try {
       profiles =
           profileName.equals(EACH_IN_TURN) ? Profile.all() : List.of(Profile.named(profileName));
+      if (featureLevel != null) {
+        // Throws for a level or profile that does not fit.
+        profiles.forEach(each -> each.faults().fromFeatureLevel(featureLevel));
+      }
       subject = className == null ? null : UserCode.load(classPath, className, preset);
     } catch (IllegalArgumentException e) {
       throw misuse(e.getMessage());
@@ -245,6 +269,12 @@ public final class Simulate implements Callable<Integer> {
         "a ShardedService cannot run the operator and focused profiles; use shards or mixed");
     require(duration == null || duration >= 1, "--duration is at least 1");
     require(which.seeds == null || which.seeds >= 1, "--seeds is at least 1");
+    require(
+        which.minutes == null || (which.minutes >= 1 && which.minutes <= MAX_MINUTES),
+        "--minutes must be 1 to " + MAX_MINUTES + ", but is " + which.minutes);
+    require(
+        which.minutes == null || !(json || marks || minimize),
+        "--json, --marks and --minimize do not go with --minutes; use --seeds or --seed");
     require(jobs >= 1 && jobs <= MAX_JOBS, "--jobs is from 1 to " + MAX_JOBS);
     require(!trace || which.seed != null, "--trace goes with --seed");
     require(!pairs || which.seeds != null, "--pairs goes with --seeds");
@@ -296,7 +326,8 @@ public final class Simulate implements Callable<Integer> {
   }
 
   private Faults faults(long seed) {
-    return wide ? subject(seed).faults().wide() : subject(seed).faults();
+    Faults faults = wide ? subject(seed).faults().wide() : subject(seed).faults();
+    return featureLevel == null ? faults : faults.fromFeatureLevel(featureLevel);
   }
 
   private Subject subject(long seed) {
@@ -339,7 +370,11 @@ public final class Simulate implements Callable<Integer> {
         seed,
         profile.name(),
         duration(profile).toSeconds(),
-        subjectOptions() + (wide ? " --wide" : ""));
+        subjectOptions() + (wide ? " --wide" : "") + levelOption());
+  }
+
+  private String levelOption() {
+    return featureLevel == null ? "" : " --feature-level " + featureLevel;
   }
 
   /** Names a seed for each mark that is impossible by the rules, or too rare to be expected. */
@@ -371,11 +406,23 @@ public final class Simulate implements Callable<Integer> {
 
   // ---------------------------------------------------------------- many seeds
 
+  private int search(Duration time) throws InterruptedException {
+    if (profileName.equals(EACH_IN_TURN)) {
+      profiles = TimedSearch.rotation();
+    }
+    long end = System.nanoTime() + time.toNanos();
+    TimedSearch search =
+        new TimedSearch(out(), this::run, seed -> profile(seed).name(), this::replayHint);
+    return search.run(firstSeed, jobs, seed -> System.nanoTime() - end < 0, time.plus(HANG_TIMEOUT))
+        ? 0
+        : BROKEN;
+  }
+
   private int many() throws IOException {
     String lasting = duration == null ? "" : " " + duration;
     String name =
         profileName + lasting + (wide ? " wide" : "") + (subject == null ? "" : " " + className);
-    Campaign campaign = new Campaign(resume, name, firstSeed);
+    Campaign campaign = new Campaign(resume, name + levelOption(), firstSeed);
     SeedResult failed = carryOn(campaign);
     reportUnexpectedMarks(campaign.report().marks().keySet(), campaign::firstSeedOf);
     if (failed != null) {
@@ -446,7 +493,7 @@ public final class Simulate implements Callable<Integer> {
   /** Writes a test with the fewest faults that break the same property. */
   private Path minimize(SeedResult failed) throws IOException {
     String property = failed.violation().substring(0, failed.violation().indexOf(':'));
-    Profile profile = profile(failed.seed());
+    Faults drawn = faults(failed.seed());
 
     int[] runs = new int[1];
     Minimizer minimizer =
@@ -454,7 +501,7 @@ public final class Simulate implements Callable<Integer> {
             strikes -> {
               err().print("\rsimulate: run " + ++runs[0] + ", " + strikes.size() + " faults   ");
               err().flush();
-              Faults faults = profile.faults().only(strikes.toArray(String[]::new));
+              Faults faults = drawn.only(strikes.toArray(String[]::new));
               SeedResult result = subject(failed.seed()).run(faults, null);
               return result.violation() != null && result.violation().startsWith(property + ":");
             });
@@ -462,7 +509,8 @@ public final class Simulate implements Callable<Integer> {
     err().println();
     Path file =
         Simulation.directory().resolve("Seed" + Long.toUnsignedString(failed.seed()) + "Test.java");
-    RegressionTest test = new RegressionTest(subject(failed.seed()), property);
+    RegressionTest test =
+        new RegressionTest(subject(failed.seed()), property, drawn.firstFeatureLevel());
     Files.writeString(file, test.source(shortest));
     return file;
   }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.simulator.tool;
 
+import dev.balsa.raft.node.RaftHost;
 import dev.balsa.raft.simulator.Faults;
 import dev.balsa.raft.simulator.Profile;
 import dev.balsa.raft.simulator.SeedResult;
@@ -55,7 +56,21 @@ record Subject(Profile profile, long seed, Duration duration, @Nullable UserCode
    * workload.
    */
   Faults faults() {
-    return isWide() ? profile.faults().wide() : profile.faults();
+    return isWide() ? profile.faults().wide().fromFeatureLevel(drawLevel()) : profile.faults();
+  }
+
+  /** A third of those seeds start at an older feature level that has what their service needs. */
+  private int drawLevel() {
+    SeededRandom random = SeededRandom.ofSeed(seed).fork("first feature level");
+    int newest = RaftHost.supportedFeatureLevel();
+    return random.oneIn(3) ? (int) random.between(lowestLevel(), newest - 1) : newest;
+  }
+
+  private int lowestLevel() {
+    if (isSharded() || draws(Feature.TIME)) {
+      return 2;
+    }
+    return draws(Feature.REPAIR) || draws(Feature.DATABASES) ? 1 : 0;
   }
 
   /** A third of those seeds reach it by a rolling upgrade. */

@@ -113,6 +113,9 @@ public final class HostContext {
   /** Whether the first election of a group needs the votes of all its founders. */
   public final boolean requiresAllFounders;
 
+  /** The highest feature level that this host supports: the release's, except in tests. */
+  public final int maxFeatureLevel;
+
   public final TransferRate checkpointRate;
   public final TransferSpace checkpointSpace = new TransferSpace();
 
@@ -134,6 +137,29 @@ public final class HostContext {
       @Nullable Path machineRoot,
       boolean requiresAllFounders,
       int backgroundThreads) {
+    this(
+        clock,
+        storage,
+        transport,
+        options,
+        listener,
+        machineRoot,
+        requiresAllFounders,
+        backgroundThreads,
+        HostSettings.FEATURE_LEVEL);
+  }
+
+  public HostContext(
+      NanoClock clock,
+      LogEngine storage,
+      Transport transport,
+      NodeOptions options,
+      NodeListener listener,
+      @Nullable Path machineRoot,
+      boolean requiresAllFounders,
+      int backgroundThreads,
+      int maxFeatureLevel) {
+    this.maxFeatureLevel = maxFeatureLevel;
     this.backgroundThreads = backgroundThreads;
     this.snapshotPool = backgroundThreads > 1 ? new MailboxPool() : null;
     this.databasePool = backgroundThreads > 1 ? new MailboxPool() : null;

@@ -194,7 +194,7 @@ public final class GroupStart {
     if (isFirstDirectory) {
       requireOwnDirectory(context, id, log.snapshot().membership());
     }
-    requireSupportedLevel(id, log);
+    requireSupportedLevel(context, id, log);
     long applied = state.recover(log);
     LoggedShapes.check(context, id, state.applier.control(), applied, log);
     requireWorkingMigrations(id, state.applier.control(), log);
@@ -243,19 +243,19 @@ public final class GroupStart {
   }
 
   /** A release must not apply, or vote on, a log that may hold what it cannot read. */
-  private static void requireSupportedLevel(long id, RecoveredLog log) {
+  private static void requireSupportedLevel(HostContext context, long id, RecoveredLog log) {
     int level = log.snapshot().membership().featureLevel();
     for (Entry entry : log.configurations()) {
       level = Math.max(level, MembershipCodec.decode(entry.id(), entry.data()).featureLevel());
     }
-    if (level > HostSettings.FEATURE_LEVEL) {
+    if (level > context.maxFeatureLevel) {
       throw new IllegalStateException(
           "group "
               + id
               + " is at feature level "
               + level
               + " and this release supports level "
-              + HostSettings.FEATURE_LEVEL
+              + context.maxFeatureLevel
               + "; start the member with the newer release again");
     }
   }

@@ -14,7 +14,6 @@ import dev.balsa.raft.model.MemberId;
 import dev.balsa.raft.model.Membership;
 import dev.balsa.raft.node.PeerRefusalException;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.Topics;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.peers.BootEpochs.Start;
@@ -352,7 +351,7 @@ public final class PeerGate implements Transport.Listener {
     }
     peers.reports().record(handshake);
     // No group runs above this release's level, so only an older peer costs a look at each.
-    boolean isOlder = handshake.featureLevel() < HostSettings.FEATURE_LEVEL;
+    boolean isOlder = handshake.featureLevel() < context.maxFeatureLevel;
     int required = isOlder ? requiredFeatureLevel(from.id()) : 0;
     if (handshake.featureLevel() >= 0 && handshake.featureLevel() < required) {
       // It could not read what the group may have written since the level was raised.
@@ -480,7 +479,7 @@ public final class PeerGate implements Transport.Listener {
 
   @Override
   public int featureLevel() {
-    return HostSettings.FEATURE_LEVEL;
+    return context.maxFeatureLevel;
   }
 
   @Override

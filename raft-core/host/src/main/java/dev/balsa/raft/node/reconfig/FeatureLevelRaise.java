@@ -54,12 +54,10 @@ final class FeatureLevelRaise extends CheckedRequest {
   private List<String> obstacles(Membership current, Set<Long> reachable) {
     List<String> obstacles = new ArrayList<>();
     for (Member member : current.members()) {
-      if (member.id() == context.identity.member().id()) {
-        continue;
-      }
+      boolean isSelf = member.id() == context.identity.member().id();
       String name = "member " + MemberId.text(member.id());
-      int supported = reports.featureLevel(member.id());
-      if (!reachable.contains(member.id())) {
+      int supported = isSelf ? context.maxFeatureLevel : reports.featureLevel(member.id());
+      if (!isSelf && !reachable.contains(member.id())) {
         // Its last report does not count: it may be down because it is being rolled back.
         obstacles.add(name + " is not reachable");
       } else if (supported < 0) {

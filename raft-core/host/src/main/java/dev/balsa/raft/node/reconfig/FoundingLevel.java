@@ -201,7 +201,7 @@ public final class FoundingLevel implements GroupPart {
   /** The lowest level of any member, or {@link #UNKNOWN}. */
   private int sharedLevel(Membership membership) {
     int own = context.levels.own();
-    int shared = own == LevelsInUse.NONE ? HostSettings.FEATURE_LEVEL : own;
+    int shared = own == LevelsInUse.NONE ? context.maxFeatureLevel : own;
     boolean isKnown = true;
     for (Member member : membership.members()) {
       if (member.id() != context.identity.member().id()) {

@@ -13,7 +13,6 @@ import dev.balsa.raft.node.apply.SnapshotInput;
 import dev.balsa.raft.node.context.GroupCore;
 import dev.balsa.raft.node.context.GroupHandle;
 import dev.balsa.raft.node.context.HostContext;
-import dev.balsa.raft.node.context.HostSettings;
 import dev.balsa.raft.node.context.LevelsInUse;
 import dev.balsa.raft.node.durable.CheckpointFiles;
 import dev.balsa.raft.node.durable.DurableMachine;
@@ -234,7 +233,7 @@ public final class GroupCaptures {
         return members.featureLevel();
       }
       int inUse = context.levels.own();
-      return inUse == LevelsInUse.NONE ? HostSettings.FEATURE_LEVEL : inUse;
+      return inUse == LevelsInUse.NONE ? context.maxFeatureLevel : inUse;
     }
 
     private void succeed(BackupPart part, Contents contents, Closeable resource) {

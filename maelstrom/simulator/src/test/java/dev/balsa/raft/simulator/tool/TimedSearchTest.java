@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.raft.simulator.tool;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.balsa.raft.simulator.Profile;
+import dev.balsa.raft.simulator.SeedResult;
+import dev.balsa.raft.simulator.coverage.Excuse;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongFunction;
+import org.junit.jupiter.api.Test;
+
+class TimedSearchTest {
+  private final StringWriter out = new StringWriter();
+
+  private static SeedResult result(long seed, String violation, String... marks) {
+    return new SeedResult(
+        seed,
+        violation,
+        "",
+        1,
+        1,
+        1_000,
+        1_000,
+        0,
+        0,
+        5,
+        1,
+        new TreeMap<>(),
+        new TreeSet<>(List.of(marks)),
+        List.of(),
+        null,
+        "");
+  }
+
+  private boolean searchFourSeeds(LongFunction<SeedResult> simulation) throws InterruptedException {
+    return new TimedSearch(
+            new PrintWriter(out), simulation, seed -> "p" + seed % 2, seed -> "replay " + seed)
+        .run(7001, 2, seed -> seed <= 7004, Duration.ofMinutes(5));
+  }
+
+  @Test
+  void continuesAfterFailuresAndPrintsEachWithItsReplayCommand() throws InterruptedException {
+    boolean passed =
+        searchFourSeeds(
+            seed -> {
+              if (seed == 7002) {
+                throw new IllegalStateException("a bug");
+              }
+              return result(seed, seed == 7001 ? "liveness: no leader" : null);
+            });
+
+    assertThat(passed).isFalse();
+    assertThat(out.toString())
+        .containsSubsequence("FAILED p1, seed 7001: liveness: no leader", "replay 7001")
+        .containsSubsequence("FAILED p0, seed 7002", "a bug", "replay 7002")
+        .containsSubsequence("seeds 4, profiles 2", "failures 2, exemptions 0");
+  }
+
+  @Test
+  void exemptionsAreCountedByReason() throws InterruptedException {
+    assertThat(searchFourSeeds(seed -> result(seed, null, Excuse.TIME_LAGS.toString()))).isTrue();
+    assertThat(out.toString())
+        .containsSubsequence("excused in 4 seeds: the time lagged", "failures 0, exemptions 4");
+  }
+
+  @Test
+  void theRotationHasEveryProfile() {
+    assertThat(TimedSearch.rotation()).hasSameElementsAs(Profile.all());
+  }
+
+  @Test
+  void aSearchWithoutTimeIsRefused() {
+    PrintWriter to = new PrintWriter(out);
+    assertThat(Simulate.run(to, to, "--minutes", "0")).isEqualTo(2);
+    assertThat(out.toString()).contains("--minutes must be 1 to 99999, but is 0");
+  }
+}
