@@ -1,0 +1,30 @@
+name: Nightly seeds
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - run: .ci/seeds 60
+      - name: Keep the last events of the failed seeds
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failed-seeds
+          path: target/simulation
