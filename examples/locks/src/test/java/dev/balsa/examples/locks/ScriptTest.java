@@ -104,6 +104,7 @@ class ScriptTest {
     assertRefused("PORT must be 1 to 65522, but is '70000'", "cluster", "data", "70000");
     assertRefused("ID must be 1 to 3, but is '4'", "member", "data", "7300", "4");
     assertRefused("--lease must be 1 to 3600, but is '0'", "run", "--lease", "0", "job", "true");
+    assertRefused("--timeout must be 0 to 9999999", "run", "--timeout", "1m", "job", "true");
     assertRefused("--lease needs a value", "run", "--lease");
     assertRefused("run needs a lock and a program", "run", "job", "--");
     assertRefused("locks: --endpoints: ", "run", "--endpoints", "127.0.0.1:x", "job", "true");
@@ -115,6 +116,9 @@ class ScriptTest {
     ProcessHandle child = awaitChild();
     try (var client = RemoteClient.builder(endpoints).build(Locks.PROTOCOL)) {
       assertThat(client.query("job").get()).isEqualTo(tokens().get(0));
+      Run impatient = locks("run", "--endpoints", endpoints[0], "--timeout", "1", "job", "true");
+      assertThat(impatient.exitCode()).isEqualTo(75);
+      assertThat(impatient.output()).contains("did not get the lock", "--timeout");
       holder.process().destroy();
 
       assertThat(holder.exitCode()).isEqualTo(143);
