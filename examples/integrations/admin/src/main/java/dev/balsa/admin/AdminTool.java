@@ -429,11 +429,7 @@ public final class AdminTool {
   void raiseLevel(@Mixin Group group) throws InterruptedException, IOException {
     Calls calls = connect(group.id);
     terminal.confirm("raises the feature level, which rules out a rollback to an older release");
-    for (long id : calls.survey().replicas.keySet()) {
-      calls.onLeader(id, stub -> stub.raiseFeatureLevel(target(id, 0)));
-      terminal.progress("group " + id, "raised");
-    }
-    terminal.print(Listings.groups(calls.refresh(), Map.of()));
+    new LevelRaise(calls, terminal).run();
   }
 
   @Command(
