@@ -6,8 +6,10 @@ public enum NodeState {
   /** It takes part, or waits to be admitted. */
   RUNNING,
   /**
-   * It has been removed from the group, and knows it for certain. It goes on to run, serves
-   * nothing, and harms nobody; see {@link NodeListener#onRemoved} for when to stop it.
+   * It has been removed from the group, and knows it for certain. It refuses commands, linearizable
+   * reads and waiting reads. It still answers {@linkplain RaftNode#readLocally local reads} from
+   * its last state, which gets no further writes, and a peer can still fetch that state. See {@link
+   * NodeListener#onRemoved} for when to stop it.
    */
   REMOVED,
   /**

@@ -6,6 +6,7 @@ import dev.balsa.raft.node.context.HostContext;
 import dev.balsa.raft.node.durable.DurableMachine;
 import dev.balsa.raft.node.durable.Marker;
 import dev.balsa.raft.node.sched.HostLogger;
+import dev.balsa.raft.node.sched.LoadProgress;
 import dev.balsa.raft.spi.CorruptDataException;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
@@ -53,6 +54,7 @@ final class MachineLoader {
     if (snapshot.index() == 0) {
       return;
     }
+    LoadProgress.begin();
     try (SnapshotStore.Source source = open(snapshot)) {
       loadedBytes = source.size();
       DurableMachine database = durable;
@@ -69,6 +71,8 @@ final class MachineLoader {
       } else {
         SnapshotInput.read(source, in -> database.replacer().importSnapshot(in, snapshot.index()));
       }
+    } finally {
+      LoadProgress.end();
     }
   }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package dev.balsa.raft.node.apply;
 
+import dev.balsa.raft.node.sched.LoadProgress;
 import dev.balsa.raft.spi.SnapshotStore;
 import dev.balsa.raft.spi.StateMachine;
 import java.io.BufferedInputStream;
@@ -71,6 +72,7 @@ public final class SnapshotInput extends InputStream {
     try {
       int count = source.read(position, buffer, offset, length);
       position += Math.max(0, count);
+      LoadProgress.advance();
       return count;
     } catch (IOException e) {
       failure = e;

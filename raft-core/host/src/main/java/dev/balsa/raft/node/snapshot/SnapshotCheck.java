@@ -3,6 +3,7 @@ package dev.balsa.raft.node.snapshot;
 
 import dev.balsa.raft.model.EntryId;
 import dev.balsa.raft.model.NewerFormatException;
+import dev.balsa.raft.node.sched.LoadProgress;
 import dev.balsa.raft.spi.DataFiles;
 import dev.balsa.raft.spi.SnapshotStore;
 import java.io.IOException;
@@ -28,6 +29,7 @@ public final class SnapshotCheck {
   public static @Nullable String problemOf(
       SnapshotStore store, long group, EntryId id, boolean readsAll) throws IOException {
     String name = "the snapshot at index " + id.index();
+    LoadProgress.begin();
     try (SnapshotStore.Source source = store.open(group, id)) {
       if (source == null) {
         return name + " is missing";
@@ -39,6 +41,7 @@ public final class SnapshotCheck {
           return name + " ends at byte " + position + " of " + source.size();
         }
         position += count;
+        LoadProgress.advance();
       }
       return null;
     } catch (NoSuchFileException e) {
@@ -55,6 +58,8 @@ public final class SnapshotCheck {
         throw e;
       }
       return name + " is corrupt (" + e.getMessage() + ")";
+    } finally {
+      LoadProgress.end();
     }
   }
 }

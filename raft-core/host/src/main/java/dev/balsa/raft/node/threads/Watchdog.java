@@ -2,6 +2,7 @@
 package dev.balsa.raft.node.threads;
 
 import dev.balsa.raft.node.RaftHost;
+import dev.balsa.raft.node.sched.LoadProgress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -197,6 +198,8 @@ final class Watchdog {
     private long call;
     private long seconds;
     private long reportAt;
+    private long loadSteps;
+    private boolean isReported;
 
     Watch(Runner runner) {
       this.runner = runner;
@@ -223,6 +226,13 @@ final class Watchdog {
       return isBackground ? MAX_REPORT_INTERVAL_SECONDS : firstReportSeconds;
     }
 
+    /** A machine may index what it has read, and a database checks its own files. */
+    private boolean isBuildingState(Thread owner) {
+      return loadSteps != 0
+          && owner.getState() == Thread.State.RUNNABLE
+          && seconds < MAX_REPORT_INTERVAL_SECONDS;
+    }
+
     void check(boolean hasApplied) {
       if (runner.isAbandoned()) {
         String remedy = " (close the node before the executor)";
@@ -232,6 +242,7 @@ final class Watchdog {
       long now = activity.currentCall();
       if (owner == null) {
         if (++seconds == firstReportSeconds) {
+          isReported = true;
           LOG.warn(
               "member {}: the executor of its loop has not run it for {} s; a task there blocks,"
                   + " perhaps on a future of this node",
@@ -240,15 +251,19 @@ final class Watchdog {
         }
         return;
       }
-      if (now == 0 || now != call || (hasApplied && mayApply())) {
-        if (seconds >= firstReportAt()) {
+      long steps = LoadProgress.stepsOf(owner);
+      if (now == 0 || now != call || steps != loadSteps || (hasApplied && mayApply())) {
+        if (isReported) {
           LOG.info("thread {} continues after about {} s", owner.getName(), seconds);
         }
         call = now;
+        loadSteps = steps;
+        isReported = false;
         seconds = 0;
         reportAt = firstReportAt();
-      } else if (++seconds >= reportAt) {
-        reportAt += Math.min(reportAt, MAX_REPORT_INTERVAL_SECONDS);
+      } else if (++seconds >= reportAt && !isBuildingState(owner)) {
+        isReported = true;
+        reportAt = seconds + Math.min(seconds, MAX_REPORT_INTERVAL_SECONDS);
         LOG.warn(
             "member {}: thread {} has been stuck in {} for {} s, and {} cannot go on"
                 + " without it; the state machine, listeners and callbacks must not block",
