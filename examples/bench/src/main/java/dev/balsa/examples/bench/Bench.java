@@ -17,12 +17,13 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Bench.Version.class,
     synopsisSubcommandLabel =
-        "core | wal | library | groups | state | check | heap | watch | cluster | cold-start | memory | links | failover | restart",
+        "day | core | wal | library | groups | state | check | heap | watch | cluster | cold-start | memory | links | failover | restart",
     subcommands = {
       CheckCommand.class,
       ClusterCommand.class,
       ColdStartCommand.class,
       CoreCommand.class,
+      DayCommand.class,
       FailoverCommand.class,
       GroupsCommand.class,
       HeapCommand.class,
@@ -71,7 +72,7 @@ public final class Bench implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "say what to measure: core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
+        "say what to measure: day, core, wal, library, groups, state, check, heap, watch, cluster, cold-start,"
             + " memory, links, failover or restart");
   }
 

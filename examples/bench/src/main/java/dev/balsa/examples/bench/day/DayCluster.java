@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+package dev.balsa.examples.bench.day;
+
+import dev.balsa.examples.bench.measure.BenchException;
+import dev.balsa.examples.bench.measure.MemberJvm;
+import dev.balsa.examples.bench.measure.Questions;
+import dev.balsa.examples.kv.launcher.Processes;
+import dev.balsa.examples.kv.trial.Ports;
+import dev.balsa.raft.harness.network.Latency;
+import dev.balsa.raft.harness.network.TcpNetwork;
+import dev.balsa.raft.netty.tls.Certificates;
+import dev.balsa.remote.RemoteClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Three member processes. Their peer traffic passes the harness's proxies; clients connect
+ * directly.
+ */
+@NullMarked
+final class DayCluster implements AutoCloseable {
+  static final List<Integer> IDS = List.of(1, 2, 3);
+
+  /** A member that leads, and since when by the wall clock. */
+  record Leader(int id, long sinceMillis) {}
+
+  private final Path directory;
+  private final Map<Integer, MemberJvm> members = new ConcurrentHashMap<>();
+  private final Map<String, Long> pids = new ConcurrentHashMap<>();
+  private final List<String> bindAddresses = new ArrayList<>();
+  private final List<String> clientAddresses = new ArrayList<>();
+  private final List<String> advertised = new ArrayList<>();
+  private final TcpNetwork network =
+      new TcpNetwork(new Latency(0, Latency.Distribution.CONSTANT), new Random(1), () -> pids);
+
+  /** A frozen member would not notice that the benchmark was interrupted. */
+  private final Thread killAtExit = new Thread(this::killAll);
+
+  DayCluster(Path directory) {
+    this.directory = directory;
+  }
+
+  void start() throws IOException, InterruptedException {
+    Runtime.getRuntime().addShutdownHook(killAtExit);
+    LoopbackCertificate.create(directory);
+    for (int id : IDS) {
+      int port = Ports.reserve(2);
+      bindAddresses.add(address(port));
+      clientAddresses.add(address(port + 1));
+      advertised.add(address(network.represent(name(id), port)));
+      advertised.add(address(port + 1));
+    }
+    for (int id : IDS) {
+      launch(id);
+    }
+    awaitCaughtUp();
+  }
+
+  /** A client with the default options. */
+  RemoteClient<Counters.Command, Long, Counters.Query, Long> newClient() throws IOException {
+    Certificates tls = LoopbackCertificate.load(directory);
+    return RemoteClient.builder(clientAddresses.toArray(String[]::new))
+        .tls(tls.keyManager(), tls.trustManager())
+        .build(Counters.PROTOCOL);
+  }
+
+  void launch(int id) throws IOException {
+    List<String> arguments =
+        new ArrayList<>(List.of(directory.toString(), bindAddresses.get(id - 1)));
+    arguments.addAll(advertised);
+    MemberJvm member = new MemberJvm(DayMember.class, id, directory, List.of("-Xmx1g"), arguments);
+    members.put(id, member);
+    pids.put(name(id), member.process().pid());
+  }
+
+  /** Waits until every member serves a linearizable read. */
+  void awaitCaughtUp() throws IOException, InterruptedException {
+    for (int id : IDS) {
+      Questions.await("member " + id + " to catch up", () -> member(id).ask("is-current") == 1);
+    }
+  }
+
+  Leader awaitLeader() throws IOException, InterruptedException {
+    return awaitLeaderOtherThan(0);
+  }
+
+  Leader awaitLeaderOtherThan(int excluded) throws IOException, InterruptedException {
+    List<Leader> found = new ArrayList<>();
+    Questions.await(
+        "a leader",
+        () -> {
+          for (int id : IDS) {
+            long since = id == excluded ? 0 : member(id).ask("leader-since");
+            if (since != 0) {
+              found.add(new Leader(id, since));
+            }
+          }
+          return !found.isEmpty();
+        });
+    return found.get(0);
+  }
+
+  /** All members take a snapshot at the same time. */
+  void snapshot() throws IOException {
+    IDS.forEach(id -> member(id).send("snapshot"));
+    for (int id : IDS) {
+      member(id).answer();
+    }
+  }
+
+  /** Fails unless the replicas are equal. */
+  void checkState() throws IOException, InterruptedException {
+    member(awaitLeader().id()).ask("check");
+  }
+
+  void stopGracefully(int id) throws IOException {
+    member(id).ask("close");
+    kill(id);
+  }
+
+  void kill(int id) {
+    member(id).close();
+  }
+
+  void signal(int id, String signal) {
+    if (!Processes.signal(member(id).process().pid(), signal)) {
+      throw new BenchException("cannot send SIG" + signal + " to member " + id);
+    }
+  }
+
+  void isolate(int id) {
+    network.isolate(name(id));
+  }
+
+  void reconnect() {
+    network.reconnect();
+  }
+
+  @Override
+  public void close() {
+    killAll();
+    network.close();
+    Runtime.getRuntime().removeShutdownHook(killAtExit);
+  }
+
+  private void killAll() {
+    members.values().forEach(MemberJvm::close);
+  }
+
+  private MemberJvm member(int id) {
+    return Objects.requireNonNull(members.get(id));
+  }
+
+  private static String name(int id) {
+    return "m" + id;
+  }
+
+  private static String address(int port) {
+    return "127.0.0.1:" + port;
+  }
+}
