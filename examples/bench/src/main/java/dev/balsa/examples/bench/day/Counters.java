@@ -4,9 +4,7 @@ package dev.balsa.examples.bench.day;
 import dev.balsa.raft.service.Codec;
 import dev.balsa.raft.service.TypedStateMachine;
 import dev.balsa.remote.Protocol;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
-import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
 /** The service: counters in a persistent map, so that a snapshot copies nothing. */
@@ -31,12 +29,12 @@ final class Counters extends TypedStateMachine<Counters.Command, Long, Counters.
 
   record Sum() implements Query {}
 
-  record State(Map<Long, Long> values, long produced) {}
+  record State(TreePMap<Long, Long> values, long produced) {}
 
   static final Protocol<Command, Long, Query, Long> PROTOCOL =
       Protocol.of(Command.class, Long.class, Query.class, Long.class);
 
-  private PMap<Long, Long> values = TreePMap.empty();
+  private TreePMap<Long, Long> values = TreePMap.empty();
   private long produced;
 
   Counters() {
@@ -81,7 +79,7 @@ final class Counters extends TypedStateMachine<Counters.Command, Long, Counters.
 
   @Override
   protected void restoreState(State state) {
-    values = TreePMap.from(state.values());
+    values = state.values();
     produced = state.produced();
   }
 }
